@@ -6,7 +6,7 @@ import { indexOfId } from './actor-id.js';
 import { isSameExit } from './exit-event.js';
 import { ActorRelations, Relation } from './layouts.js';
 import type { RelationRecords } from './relation-records.js';
-import { Flag, listedBit, queuerOf, withQueuer } from './relation-state.js';
+import { Flag, listedBit, queuerOf, receiverOf, withQueuer } from './relation-state.js';
 import type { RelationTelling } from './relation-telling.js';
 import type { IdWords } from './spawn.js';
 
@@ -93,15 +93,19 @@ export class RelationExits {
     const side = 1 - (node & 1);
     const key = `${other.low} ${other.high}`;
     const isFirst = !linked.has(key);
-    linked.add(key);
+    let tells = false;
     // News for the other are written by this actor's owner only.
     Atomics.store(this.words, records.at(node >> 1) + event + side, exit);
-    const isQueued = this.telling.queue(node ^ 1, other, (state) => {
+    this.telling.queue(node ^ 1, other, (state) => {
       const rest = state & ~listedBit(node & 1);
-      const tells = isFirst && (state & Flag.alive) !== 0 && queuerOf(state) === 0;
-      return this.telling.made(tells ? withQueuer(rest, records.stamp, side) : rest & ~Flag.alive);
+      const hasNews = queuerOf(state) !== 0;
+      // A maker that saw the id change has queued the news of this exit itself (RELATIONS-4).
+      tells = isFirst && (state & Flag.alive) !== 0 && (!hasNews || receiverOf(state) === side);
+      if (!tells) return this.telling.made(rest & ~Flag.alive);
+      return this.telling.made(hasNews ? rest : withQueuer(rest, records.stamp, side));
     });
-    if (!isQueued) this.telling.discarded(other);
+    if (tells) linked.add(key);
+    else this.telling.discarded(other);
   }
 
   private tellMonitor(node: number, exit: number, isFinal: boolean): boolean {

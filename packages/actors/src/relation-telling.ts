@@ -59,11 +59,8 @@ export class RelationTelling {
     return maker !== 0 && !isListed && this.records.isOver(maker) ? withMaker(state, 0) : state;
   }
 
-  /**
-   * Changes a state; if that queues news, puts them into the receiver's list and tells it. True if
-   * it did.
-   */
-  queue(node: number, receiver: IdWords, next: (state: number) => number): boolean {
+  /** Changes a state; if that queues news, puts them into the receiver's list and tells it. */
+  queue(node: number, receiver: IdWords, next: (state: number) => number): void {
     const { records } = this;
     const index = indexOfId(receiver.low);
     this.notices.enter(index);
@@ -78,7 +75,6 @@ export class RelationTelling {
       this.notices.setSignals(receiver.low, receiver.high, Signal.related);
     if (!isThere) this.drop(records.head(index), receiver);
     this.notices.leave();
-    return queues;
   }
 
   /** Empties the news of an actor that has ended; those of its successor come again. */

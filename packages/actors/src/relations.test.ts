@@ -477,6 +477,17 @@ describe('links', () => {
     expect([told(), used()]).toEqual([['exited 1 killed 1'], 0]);
   });
 
+  test('RELATIONS-3: a link that is over and still listed does not hide the next', async () => {
+    const [one, other] = [watcher(), plain(1)];
+    await run(one, (self) => {
+      self.link(other);
+      self.unlink(other);
+      self.link(other);
+      system.workers[1]?.scheduler.lives.end(wordsOf(other).id.index, 'crashed');
+    });
+    expect([told(), used()]).toEqual([['exited 2 crashed 1'], 0]);
+  });
+
   test('erlang:link/1: to link itself has no effect', async () => {
     const one = plain();
     await run(one, (self) => self.link(one));

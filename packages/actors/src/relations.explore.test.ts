@@ -1,0 +1,104 @@
+/**
+ * Monitors and links that are made while their actor ends, under every interleaving (ACTORS-P1):
+ * the shipped Relations and Notices run over instrumented words.
+ */
+import { explore } from '@ganglion/memory/testing';
+import type { Scenario } from '@ganglion/memory/testing';
+import { describe, expect, it } from 'vitest';
+import { idLow, indexOfId } from './actor-id.js';
+import { exitEvent } from './exit-event.js';
+import { ActorBlock } from './layouts.js';
+import { SystemMemory } from './memory.js';
+import { freshSignals, Notices } from './notices.js';
+import { FIRST_WORKER_THREAD } from './phases.js';
+import { Relations } from './relations.js';
+import type { IdWords } from './spawn.js';
+
+const { plan } = new SystemMemory({
+  workers: 2, maxActors: 4, slots: 64, heapMiB: 1, mailboxCapacity: 8, node: 0, names: 1,
+  timers: 1, relations: 2, generations: 100,
+}).region;
+const { word } = ActorBlock;
+const KILLED = exitEvent('killed', true, 1);
+
+interface Actor extends IdWords {
+  readonly thread: number;
+}
+
+const WATCHER: Actor = { low: idLow(1, 0), high: 0, thread: FIRST_WORKER_THREAD };
+const TARGET: Actor = { low: idLow(2, 0), high: 0, thread: FIRST_WORKER_THREAD + 1 };
+/** Has the target's index after it. */
+const NEXT: Actor = { ...TARGET, low: idLow(2, 1) };
+
+const blockOf = ({ low }: Actor): number =>
+  plan.sections.actors.word + (indexOfId(low) * ActorBlock.size) / 4;
+
+function relationsOf(words: Int32Array, { thread }: Actor): Relations {
+  const memory = { region: { plan, words } } as SystemMemory;
+  return new Relations({ words, plan, thread }, new Notices(memory, thread));
+}
+
+/** The steps of FinalEnd that relations see. */
+function end(words: Int32Array, actor: Actor): void {
+  const next = actor.low + idLow(0, 1);
+  Atomics.store(words, blockOf(actor) + word.idLow, next);
+  words[blockOf(actor) + word.signals] = freshSignals(next, actor.high);
+  relationsOf(words, actor).exits.ended(actor, KILLED);
+}
+
+/** The steps of NewsTurns; notes the incarnation of each exit, which is 0 for `noActor`. */
+function hear(words: Int32Array, note: (incarnation: number) => void): void {
+  const relations = relationsOf(words, WATCHER);
+  relations.sweep(WATCHER);
+  for (let node = relations.takeNews(indexOfId(WATCHER.low)); node !== 0;) {
+    const next = relations.nextNews(node);
+    const news = relations.read(node, WATCHER);
+    if (news !== undefined) note(news.incarnation);
+    node = next;
+  }
+}
+
+/** What the watcher heard in any schedule of the two threads. No record may stay. */
+function heardIn(threads: Scenario['threads']): readonly string[] {
+  const heard = new Set<string>();
+  explore({
+    wordCount: plan.sizeBytes / 4,
+    setup(words) {
+      for (const actor of [WATCHER, TARGET]) {
+        words[blockOf(actor) + word.owner] = actor.thread;
+        words[blockOf(actor) + word.idLow] = actor.low;
+      }
+    },
+    // Threads switch at plain accesses too: heads and counts are looked at plainly.
+    mayRace: () => true,
+    threads,
+    check({ words, notes }) {
+      const exits = [...notes[0]];
+      hear(words, (incarnation) => exits.push(incarnation));
+      heard.add(exits.join());
+      for (const actor of [WATCHER, NEXT]) end(words, actor);
+      expect(relationsOf(words, WATCHER).records.used).toBe(0);
+    },
+  }, { preemptions: 2 });
+  return [...heard].toSorted();
+}
+
+describe.each([['link', true], ['monitor', false]])('a %s', (_, isLink) => {
+  const watch: Scenario['threads'][number] = (words, { note }) => {
+    relationsOf(words, WATCHER).make(WATCHER, TARGET, isLink);
+    hear(words, note);
+  };
+
+  it('RELATIONS-4: with an actor that ends meanwhile has its news once', () => {
+    expect(heardIn([watch, (words) => end(words, TARGET)])).toEqual(['0', '1']);
+  });
+
+  it('RELATIONS-4: has them once if the next actor of that index ends as well', () => {
+    const endTwice = (words: Int32Array): void => {
+      end(words, TARGET);
+      relationsOf(words, NEXT).reopen(indexOfId(NEXT.low));
+      end(words, NEXT);
+    };
+    expect(heardIn([watch, endTwice])).toEqual(['0', '1']);
+  });
+});

@@ -7,7 +7,8 @@ import {
   broadcasts, elementCount, formatShape, lastTwo, onePerRow, packedShape, rowsOf, sameShape,
 } from './shape.js';
 import {
-  checkDtype, checkLabel, checkMask, checkRank, checkStream, headSize, joinedShape, leadingAxes,
+  checkDtype, checkLabel, checkMask, checkRank, checkStream, factorDtype, headSize, joinedShape,
+  leadingAxes,
 } from './operand-check.js';
 import { countWindows } from './windows.js';
 import type { View } from './view.js';
@@ -98,7 +99,7 @@ export class OpCheck {
   }
 
   #matmul(op: Op & { kind: 'matmul' }): void {
-    const dtype = this.#value(op.a).dtype === 'bf16' ? 'bf16' : 'f32';
+    const dtype = factorDtype(this.#value(op.a));
     const a = op.transposeA ? this.#matrix('a', op.a, dtype) : this.#rows('a', op.a, dtype, 2);
     const [aRows, aColumns] = rowsOf(a);
     const [m, k] = op.transposeA ? [aColumns, aRows] : [aRows, aColumns];
@@ -148,8 +149,9 @@ export class OpCheck {
   }
 
   #shardMatmul(op: Op & { kind: 'shardMatmul' }): void {
-    const [rows, k] = rowsOf(this.#rows('a', op.a, 'f32', 2));
-    const [bRows, n] = rowsOf(this.#rows('b', op.b, 'f32', 2));
+    const dtype = factorDtype(this.#value(op.a));
+    const [rows, k] = rowsOf(this.#rows('a', op.a, dtype, 2));
+    const [bRows, n] = rowsOf(this.#rows('b', op.b, dtype, 2));
     if (rows !== bRows) this.#fail(`a has ${rows} rows and b has ${bRows}`);
     this.#shardProducts(op, rows, [k, n]);
   }
@@ -254,14 +256,15 @@ export class OpCheck {
     headSize(this.#where, shape, heads);
     if (!Number.isFinite(factor)) this.#refuse(`factor ${factor} is not a finite number`);
     const narrow = [batch, tokens, wide / 3];
-    this.#dtype('qkv', op.qkv, 'f32');
+    const dtype = factorDtype(this.#value(op.qkv));
+    this.#dtype('qkv', op.qkv, dtype);
     if (op.mask !== undefined) {
       checkMask(this.#where, this.#value(op.mask).shape, [batch, heads, tokens, tokens]);
       this.#dtype('mask', op.mask, 'f32');
     }
     this.#expect('logSum', op.logSum, [batch, heads, tokens]);
     if (op.kind === 'attention') return this.#expect('out', op.out, narrow);
-    this.#expect('gradient', op.gradient, narrow);
+    this.#expect('gradient', op.gradient, narrow, dtype);
     this.#expect('output', op.output, narrow);
     this.#expect('out', op.out, shape);
   }

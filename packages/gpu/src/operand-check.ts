@@ -23,6 +23,11 @@ export function checkDtype(what: string, found: DType, needed: DType): void {
   throw new GpuError('GPU_DTYPE_MISMATCH', message);
 }
 
+/** What all factors of a product must be, by its first: bf16 where that is, else f32. */
+export function factorDtype({ dtype }: { readonly dtype: DType }): DType {
+  return dtype === 'bf16' ? 'bf16' : 'f32';
+}
+
 /** Of a tensor with rows: one, or rows and columns of a factor. */
 export function checkRank(what: string, shape: Shape, least: 1 | 2): void {
   if (shape.length >= least) return;

@@ -1,5 +1,5 @@
 import { LOGARITHM } from './named-expressions.js';
-import { checkDtype, checkMask, headSize } from './operand-check.js';
+import { checkDtype, checkMask, factorDtype, headSize } from './operand-check.js';
 import type { ProgramBuilder } from './program-builder.js';
 import type { TapeValues } from './tape-values.js';
 import type { AttentionOptions, AttentionResults, Tape, Tensor } from './tensor.js';
@@ -25,7 +25,7 @@ export class TapeAttentions implements Pick<Tape, 'attention' | 'attentionGradie
     { heads, causal = true, mask, factor }: AttentionOptions,
   ): { out: Tensor; logSum: Tensor } {
     const { shape, dtype } = this.#values.own('attention: qkv', qkv);
-    checkDtype('attention: qkv', dtype, 'f32');
+    checkDtype('attention: qkv', dtype, factorDtype(qkv));
     const size = headSize('attention', shape, heads);
     const [batch = 0, tokens = 0, wide = 0] = shape;
     const added = mask === undefined ? {} : { mask: this.#added(mask, batch, heads, tokens).id };
@@ -39,7 +39,7 @@ export class TapeAttentions implements Pick<Tape, 'attention' | 'attentionGradie
 
   attentionGradient(gradient: Tensor, qkv: Tensor, results: AttentionResults): Tensor {
     const { heads, causal, mask, factor } = results;
-    this.#values.expect('attentionGradient: gradient', gradient, results.out.shape);
+    this.#values.expect('attentionGradient: gradient', gradient, results.out.shape, qkv.dtype);
     const out = this.#values.result(this.#values.own('attentionGradient: qkv', qkv).shape);
     const reads = { gradient: gradient.id, qkv: qkv.id, output: results.out.id };
     const ids = { ...reads, logSum: results.logSum.id, out: out.id };

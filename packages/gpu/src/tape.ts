@@ -6,7 +6,7 @@ import { ADD, RELU } from './named-expressions.js';
 import { readsRows, rowNumbers } from './expression.js';
 import { operandsOf } from './operands.js';
 import {
-  checkDtype, checkLabel, checkRank, checkStream, leadingAxes, mismatch,
+  checkDtype, checkLabel, checkRank, checkStream, factorDtype, leadingAxes, mismatch,
 } from './operand-check.js';
 import type { OperationDefinition } from './operation.js';
 import { ProgramBuilder } from './program-builder.js';
@@ -61,7 +61,7 @@ class RecordingTape implements Tape {
 
   matmul(a: Tensor, b: Tensor, options: MatmulOptions = {}): Tensor {
     const { bias, activation = 'none', transposeA = false, transposeB = false } = options;
-    const dtype = a.dtype === 'bf16' ? 'bf16' : 'f32';
+    const dtype = factorDtype(a);
     const rows = transposeA ? [] : this.#values.rows('matmul: a', a, dtype, 2);
     const [m, k] = transposeA ? this.#values.matrix('matmul: a', a, true, dtype) : rowsOf(rows);
     const [kOfB, n] = options.packedColumns === undefined
@@ -136,8 +136,8 @@ class RecordingTape implements Tape {
   }
 
   shardMatmul(a: Tensor, b: Tensor, edges: readonly number[], sum = false): Tensor {
-    const [rows, k] = rowsOf(this.#values.rows('shardMatmul: a', a, 'f32', 2));
-    const [rowsOfB, n] = rowsOf(this.#values.rows('shardMatmul: b', b, 'f32', 2));
+    const [rows, k] = rowsOf(this.#values.rows('shardMatmul: a', a, factorDtype(a), 2));
+    const [rowsOfB, n] = rowsOf(this.#values.rows('shardMatmul: b', b, factorDtype(a), 2));
     if (rows !== rowsOfB) mismatch(`shardMatmul: a has ${rows} rows and b has ${rowsOfB}`);
     if (sum) checkShards(edges.length - 1);
     const out = this.#values.result(sum ? [k, n] : [edges.length - 1, k, n]);

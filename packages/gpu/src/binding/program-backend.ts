@@ -29,6 +29,8 @@ export interface BackendParts<Name extends string, M extends Place> {
   /** Ranges were checked. */
   write(memory: M, bytes: Uint8Array, offsetBytes: number): void;
   read(memory: M, into: Uint8Array, offsetBytes: number): void;
+  /** A validated program as runners take it: the same values, then more temporaries. */
+  rewrite?(program: Program): Program;
   /** @param program validated. */
   createRunner(program: Program): Runner<M>;
   synchronize(): void;
@@ -93,8 +95,9 @@ export class ProgramBackend<Name extends string, M extends Place> implements Bac
     const scratchBytes = scratch.sizeBytes;
     let runner: Runner<M> | undefined;
     try {
-      runner = this.#parts.createRunner(program);
-      const prepared: Prepared<M> = new Prepared(program, runner, {
+      const rewritten = this.#parts.rewrite?.(program) ?? program;
+      runner = this.#parts.createRunner(rewritten);
+      const prepared: Prepared<M> = new Prepared(rewritten, runner, {
         take: (sizeBytes) => this.#parts.take(sizeBytes),
         forget: () => this.#executables.delete(prepared),
       });

@@ -14,7 +14,10 @@ export interface AttentionFields {
   readonly mask?: ValueId;
 }
 
-/** Self-attention (Vaswani et al. 2017) and its gradient. No matrix of all scores is kept. */
+/**
+ * Self-attention (Vaswani et al. 2017) and its gradient. No matrix of all scores is kept. `qkv` may
+ * be bf16, and `gradient` then is too: they mean the same numbers in f32. All else is f32.
+ */
 export type AttentionOp =
   /**
    * qkv(B,T,3C) holds queries, keys and values side by side; head h has columns h·D to (h + 1)·D of

@@ -148,7 +148,7 @@ export type Op =
   /**
    * out(S,K,N)[s] = a(rows of s, K)ᵀ · b(rows of s, N) of a(…,K), b(…,N); 0 for an empty shard.
    * With `sum`, out(K,N) is their sum in the order of the reduction tree (NUMERICS-N4); S is a
-   * power of two up to 1,024 then.
+   * power of two up to 1,024 then. a and b may both be bf16, and mean the same numbers in f32.
    */
   | {
       readonly kind: 'shardMatmul';

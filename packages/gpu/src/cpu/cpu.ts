@@ -10,6 +10,7 @@ import type {
 import { GpuError } from '../errors.js';
 import { hostBytes } from '../host-bytes.js';
 import { OP_KINDS } from '../operands.js';
+import { widenFactors } from '../precision.js';
 import { DTYPES } from '../shape.js';
 import { createNativeRunner } from './native-runner.js';
 import type { CpuOptions, ResolvedCpuOptions } from './options.js';
@@ -62,6 +63,7 @@ function partsOf(
     write: ({ bytes }, from, offsetBytes) => bytes.set(from, offsetBytes),
     read: ({ bytes }, into, offsetBytes) =>
       into.set(bytes.subarray(offsetBytes, offsetBytes + into.byteLength)),
+    rewrite: widenFactors,
     createRunner: (program: Program): CpuRunner =>
       kernels === undefined
         ? createPlainRunner(program, plain)

@@ -11,8 +11,8 @@ import { cpu } from './cpu.js';
 
 /**
  * The two numeric profiles of the cpu backend differ in products alone: all else is single f32
- * operations in one order, so plain TypeScript and every native level give the same bits. So do
- * products of bf16.
+ * operations in one order, so plain TypeScript and every native level give the same bits. So does
+ * a `matmul` of bf16; other products widen such factors, and are those of f32.
  */
 
 const arena = createHostArena({ id: 21, sizeBytes: 2 ** 24 });
@@ -20,9 +20,9 @@ const PRODUCTS: readonly string[] = [
   'matmul', 'batchMatmul', 'shardMatmul', 'attention', 'attentionGradient',
   'conv2d', 'conv2dGradient', 'shardConv2d',
 ];
-const cases = operationCases.filter(({ program }) =>
-  program.ops.every(({ kind }) => !PRODUCTS.includes(kind)) ||
-  program.values.some(({ dtype }) => dtype === 'bf16'),
+const cases = operationCases.filter(({ program: { ops, values } }) =>
+  ops.every((op) =>
+    !PRODUCTS.includes(op.kind) || (op.kind === 'matmul' && values[op.a]?.dtype === 'bf16')),
 );
 
 const found = await nativeKernels();

@@ -1,6 +1,7 @@
 import type { DType, Op } from '../contract.js';
 import type { KernelBuilder, Value } from '../kernel/builder.js';
 import { fromF16, toF16 } from '../kernel/half.js';
+import { replaceWidenable } from '../precision.js';
 import { runElementKernel } from './element-kernel.js';
 import { elementsOf, readBits, writeWord } from './elements.js';
 import type { Lowering } from './step.js';
@@ -24,6 +25,16 @@ export function lowerCast(to: Lowering, { a, out }: Op & { kind: 'cast' }): void
       const bits = readBits(k, source, read, index);
       return from === into ? bits : narrow(k, into, widen(k, from, bits));
     }));
+}
+
+/** `op` for kernels that read f32 alone: its factors of bf16 are cast into scratch first. */
+export function widened(to: Lowering, op: Op): Op {
+  return replaceWidenable(op, (a) => {
+    if (to.dtypeOf(a) === 'f32') return a;
+    const out = to.scratchOf(to.shapeOf(a));
+    lowerCast(to, { kind: 'cast', a, out });
+    return out;
+  });
 }
 
 /** The f32 of an element's bits. */

@@ -1,6 +1,6 @@
 import type { Op, Program } from '../contract.js';
 import { lowerAttention } from './attention.js';
-import { lowerCast } from './casts.js';
+import { lowerCast, widened } from './casts.js';
 import {
   lowerConvolution, lowerFilterGradient, lowerImageGradient,
 } from './convolutions.js';
@@ -55,7 +55,7 @@ export function lowerProgram(program: Program, schedule: Schedule): Lowered {
   const to = new Lowering(program, schedule);
   program.ops.forEach((op, index) => {
     to.begin();
-    LOWERED[op.kind](to, op as never, index); // the table's entry of its kind
+    LOWERED[op.kind](to, widened(to, op) as never, index); // the table's entry of its kind
   });
   return to.lowered;
 }

@@ -58,6 +58,7 @@ export class Lowering {
   readonly schedule: Schedule;
   readonly #steps: Step[] = [];
   readonly #scratch: number[] = [];
+  readonly #scratchShapes = new Map<StepValue, Shape>();
   /** Bytes that the operation has taken. */
   #taken = 0;
   #scratchBytes = 0;
@@ -77,7 +78,7 @@ export class Lowering {
   }
 
   shapeOf(id: ValueId): Shape {
-    return this.program.values[id]?.shape ?? [];
+    return this.program.values[id]?.shape ?? this.#scratchShapes.get(id) ?? [];
   }
 
   dtypeOf(id: ValueId): DType {
@@ -95,6 +96,13 @@ export class Lowering {
     this.#taken = Math.ceil((offset + 4 * Math.max(count, 1)) / ALIGNMENT) * ALIGNMENT;
     this.#scratchBytes = Math.max(this.#scratchBytes, this.#taken);
     return this.program.values.length + this.#scratch.push(offset) - 1;
+  }
+
+  /** Scratch that can stand for a value of f32 in an operation. */
+  scratchOf(shape: Shape): StepValue {
+    const id = this.scratch(elementCount(shape));
+    this.#scratchShapes.set(id, shape);
+    return id;
   }
 
   /** Values and uniforms are named as the kernel names them. Without groups nothing is added. */

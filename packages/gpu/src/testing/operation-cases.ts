@@ -1,5 +1,6 @@
 import type { NumberPromise, Op, Program } from '../contract.js';
 import { isShardCount } from '../reduction-tree.js';
+import { bf16Cases } from './bf16-cases.js';
 import { brokenCases } from './broken-cases.js';
 import { convolutionCases } from './convolution-cases.js';
 import { numberCases } from './number-cases.js';
@@ -327,4 +328,5 @@ export const operationCases: readonly OperationCase[] = Object.freeze([
   PART_CASE,
   ...numberCases,
   ...brokenCases,
+  ...bf16Cases,
 ]);

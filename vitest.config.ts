@@ -3,6 +3,13 @@ import { defineConfig } from 'vitest/config';
 const EXCLUDE = ['**/dist/**', '**/node_modules/**', 'native/build*/**'];
 const SOURCE = { resolve: { conditions: ['@ganglion/source', 'node', 'import', 'default'] } };
 
+/** Of projects whose files compute on one thread and wait for little. */
+const COMPUTING = {
+  maxWorkers: 2,
+  // Or each use of `assert` goes through a proxy, which is half of a simulation's time.
+  deps: { interopDefault: false },
+};
+
 /**
  * One project a suite; budgets are in tools/test/suites.mjs. `unit`, `kits` and `simulation`
  * resolve the workspace's packages to their sources; explorations of interleavings are simulations
@@ -12,6 +19,7 @@ const SOURCE = { resolve: { conditions: ['@ganglion/source', 'node', 'import', '
  */
 export default defineConfig({
   test: {
+    tags: [{ name: 'long', description: 'Left out of `npm test`; `npm run verify` runs them.' }],
     projects: [
       {
         ssr: SOURCE,
@@ -29,8 +37,7 @@ export default defineConfig({
             'packages/gpu/src/**/*.conformance.test.ts',
             'examples/custom-backend/src/*.conformance.test.ts',
           ],
-          // Half of a file's time is its start: both cores are of use.
-          maxWorkers: 2,
+          ...COMPUTING,
           // A limit for what hangs, not for a busy machine.
           testTimeout: 30_000,
         },
@@ -52,8 +59,9 @@ export default defineConfig({
           name: 'simulation',
           include: ['packages/*/src/**/*.{explore,sim}.test.ts'],
           exclude: EXCLUDE,
-          // Each file computes on one thread and waits for nothing: both cores are of use.
-          maxWorkers: 2,
+          ...COMPUTING,
+          // What a schedule makes is garbage after it.
+          execArgv: ['--min-semi-space-size=64'],
           testTimeout: 60_000,
         },
       },
@@ -63,6 +71,7 @@ export default defineConfig({
           name: 'kits',
           include: ['packages/gpu/src/**/*.conformance.test.ts'],
           exclude: EXCLUDE,
+          ...COMPUTING,
           testTimeout: 60_000,
         },
       },

@@ -37,7 +37,7 @@ function runSuite({ project }, limitMs) {
   rmSync(file, { force: true });
   const begin = Date.now();
   const args = ['node_modules/vitest/vitest.mjs', 'run', '--project', project, '--passWithNoTests'];
-  args.push('--reporter=dot', '--reporter=./tools/test/reporter.mjs');
+  args.push('--tagsFilter=!long', '--reporter=dot', '--reporter=./tools/test/reporter.mjs');
   const colour = process.stdout.isTTY ? {} : { NO_COLOR: '1', FORCE_COLOR: undefined };
   const env = { ...process.env, ...colour, GANGLION_TEST_REPORT: file };
   const options = { cwd: root, env, stdio: ['ignore', 'inherit', 'inherit'], detached: true };

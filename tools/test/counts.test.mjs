@@ -34,7 +34,7 @@ describe('case counts', () => {
   });
 });
 
-const testCase = (fullName, result) => ({ fullName, result: () => result });
+const testCase = (fullName, result, tags = []) => ({ fullName, tags, result: () => result });
 const moduleOf = (tests, errors = []) => ({
   moduleId: join(process.cwd(), 'x.test.ts'),
   errors: () => errors,
@@ -48,6 +48,7 @@ describe('reporter', () => {
       testCase('b', { state: 'failed', errors: [{ message: 'expected 1\nto be 2' }] }),
       testCase('c', { state: 'skipped', note: 'native addon not built' }),
       testCase('d', { state: 'skipped' }),
+      testCase('e', { state: 'skipped' }, ['long']),
     ];
     expect(summarize([moduleOf(tests)], [])).toEqual({
       passed: 1,
@@ -56,6 +57,7 @@ describe('reporter', () => {
       skipped: [
         { name: 'c', reason: 'native addon not built' },
         { name: 'd', reason: 'skip, skipIf or only in x.test.ts' },
+        { name: 'e', reason: 'long: npm run verify runs them' },
       ],
       errors: [],
     });

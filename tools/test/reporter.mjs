@@ -7,6 +7,7 @@ import { relative } from 'node:path';
 
 /** Vitest tells `skip` and `skipIf` apart from nothing, so the file says which condition it was. */
 function reasonOf(test, file) {
+  if (test.tags.includes('long')) return 'long: npm run verify runs them';
   return test.result().note ?? `skip, skipIf or only in ${relative(process.cwd(), file)}`;
 }
 

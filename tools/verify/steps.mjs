@@ -77,6 +77,11 @@ export const steps = (published) => [
     fix: 'BUNDLE-2: find what has grown, with tar -tvf .bootstrap/bundle.tar.gz',
     skip: () => (`${process.platform}-${process.arch}` === 'linux-x64' ? undefined : 'linux-x64'),
   },
+  ...['simulation', 'threads', 'processes'].map((project) => ({
+    name: `long tests of ${project}`,
+    command: tool('vitest', 'run', '--project', project, '--tagsFilter=long', '--reporter=dot'),
+    fix: `npx vitest run --project ${project} -t NAME runs one`,
+  })),
   {
     name: 'kits on devices',
     command: tool('vitest', 'run', '--project', 'devices', '--reporter=dot'),

@@ -39,7 +39,9 @@ function jsonLines(text: string): readonly Line[] {
   return text.trim().split('\n').map((line): Line => JSON.parse(line));
 }
 
-test.each([
+type Case = readonly [suite: string, name: string, metrics: readonly string[], check: RegExp];
+
+const CASES: readonly Case[] = [
   ['actors', 'count', ['throughput', 'throughput_fresh'], /^count 20000$/],
   ['actors', 'pingpong', ['throughput', 'throughput_fresh'], /^count 20000$/],
   ['actors', 'threadring', ['throughput', 'throughput_fresh'], /^count 20000$/],
@@ -80,7 +82,9 @@ test.each([
   ['train', 'mlp', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
   ['train', 'chargpt', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
   ['train', 'chargpt-2w', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
-])('%s/%s completes its work and prints JSON lines only', (suite, name, metrics, check) => {
+];
+
+function expectCompleted([suite, name, metrics, check]: Case): void {
   const { status, out, err } = bench(
     suite, '--case', name, '--size', 'small', '--peer', 'none', '--samples', '2', '--json',
   );
@@ -96,7 +100,15 @@ test.each([
     expect(line.max).toBeGreaterThanOrEqual(line.value);
     expect(line.check).toMatch(check);
   }
-});
+}
+
+for (const [at, each] of CASES.entries()) {
+  const [suite, name] = each;
+  // `npm test` has the first case of each suite.
+  const tags = CASES[at - 1]?.[0] === suite ? ['long'] : [];
+  test(`${suite}/${name} completes its work and prints JSON lines only`, { tags }, () =>
+    expectCompleted(each));
+}
 
 test.each([
   [['walk'], 'bench: unknown suite \'walk\': expected one of actors, ' +

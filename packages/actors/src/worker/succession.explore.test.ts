@@ -571,7 +571,7 @@ function relating(): DeathScenario {
   };
 }
 
-describe('a worker that dies at any access', { timeout: 120_000 }, () => {
+describe('a worker that dies at any access', { tags: 'long', timeout: 120_000 }, () => {
   test('ACTORS-W1, -W4: mail of three threads is handled once, in order', async () =>
     expect(await dieEverywhere(relaying)).toBeGreaterThan(500));
 

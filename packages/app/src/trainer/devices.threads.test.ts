@@ -51,7 +51,7 @@ it.for<readonly [string, () => BackendFactory | undefined]>([
   ['opencl', () => hasDevice(native?.opencl) ? opencl({ driver: native.opencl }) : undefined],
   ['vulkan', () => hasDevice(native?.vulkan) ? vulkan({ driver: native.vulkan }) : undefined],
   ['Dawn', dawn],
-])('a GPT learns on %s what it learns on the cpu', async ([, make], { skip }) => {
+])('a GPT learns on %s what it learns on the cpu', { tags: 'long' }, async ([, make], { skip }) => {
   const backend = make();
   if (backend === undefined) return skip('no such device');
   const run = { definition: tinyGpt, kernels: 1, steps: STEPS };

@@ -52,6 +52,7 @@ async function run(
 
 it.for(['opencl', 'vulkan'] as const)(
   'NUMERICS-N6: two contexts of %s give the bits of the native kernels',
+  { tags: 'long' },
   async (device, { skip }) => {
     if (!await hasDevice(device)) return skip('no such device');
     const { result, events } = await run({ name: device, device, workers: 2 });

@@ -35,8 +35,8 @@ describe('layouts', () => {
   test('LAYOUT-3: words of a thread that others write have a line of their own', () => {
     const { offset } = ThreadBlock;
     expect(offset.inbox).toBeLessThan(LINE);
-    expect(offset.turnSequence).toBe(LINE);
-    expect(offset.sendPasses).toBe(2 * LINE);
+    const firsts = [offset.stealRequest, offset.runnable, offset.turnSequence, offset.sendPasses];
+    expect(firsts).toEqual([LINE, 2 * LINE, 3 * LINE, 4 * LINE]);
   });
 
   test('sections of equal elements keep their lines', () => {

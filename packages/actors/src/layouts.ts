@@ -143,7 +143,7 @@ export const StandInHeap = struct(64, {
 });
 
 /** A thread of the system: main 1, control 2, scheduler workers from 3. */
-export const ThreadBlock = struct(192, {
+export const ThreadBlock = struct(320, {
   /** 1 while the thread sleeps in libuv. */
   sleeping: 'i32',
   /** Actors that became ready from another thread. */
@@ -152,17 +152,22 @@ export const ThreadBlock = struct(192, {
   inbox: 'i32',
   /** Actors that are handed over to this thread (ACTORS-O1). */
   handed: 'i32',
-  /** Index of the thread that asks this one for actors, or 0 (ACTORS-S2). */
+  reservedShared: ['u8', 48],
+  /**
+   * Index of the thread that asks this one for actors, or 0 (ACTORS-S2). Read after every turn, so
+   * it is on no line that senders write.
+   */
   stealRequest: 'i32',
-  reservedShared: ['u8', 44],
+  reservedRequest: ['u8', 60],
+  /** Runnable actors at the last pass of the loop. Idle workers read it. */
+  runnable: 'i32',
+  reservedRunnable: ['u8', 60],
   /** Rises at the start and at the end of every turn: odd = in a turn. */
   turnSequence: 'i32',
   turnActor: 'i32',
-  /** Runnable actors at the last pass of the loop. */
-  runnable: 'i32',
   /** 1 while the thread is in a call of `self.native`, whose time counts for no limit. */
   inNative: 'i32',
-  reservedTurn: ['u8', 48],
+  reservedTurn: ['u8', 52],
   /** Rises at the start and at the end of what SENDING-1 covers: odd = in the midst of it. */
   sendPasses: 'i32',
   /** The actor that mail or a notice is under way to, or 0. */

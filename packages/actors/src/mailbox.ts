@@ -224,20 +224,17 @@ export class Mailboxes {
     if (newest === 0) return;
     const refilling = this.threadBlock + REFILLING;
     this.words[refilling] = newest;
-    this.appendList(block, this.slotStacks.inOrder(newest));
+    this.appendList(block, this.slotStacks.inOrder(newest), newest);
     this.words[refilling] = 0;
   }
 
   /** Owner only: appends slots that are linked in order. */
-  appendList(block: number, first: number): void {
+  appendList(block: number, first: number, last: number): void {
     const words = this.words;
-    let slot = first;
     const tail = words[block + TAIL];
-    if (tail === 0) words[block + HEAD] = slot;
-    else words[this.slotBase + tail * SLOT_WORDS + NEXT] = slot;
-    for (let next = slot; next !== 0; next = words[this.slotBase + next * SLOT_WORDS + NEXT])
-      slot = next;
-    words[block + TAIL] = slot;
+    if (tail === 0) words[block + HEAD] = first;
+    else words[this.slotBase + tail * SLOT_WORDS + NEXT] = first;
+    words[block + TAIL] = last;
   }
 
   /** Owner only: the last message that has come, or 0. */

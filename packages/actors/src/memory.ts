@@ -101,8 +101,8 @@ type SectionName =
 const REUSE_DELAY = 512;
 /** Indices that are taken between two looks at how many wait. */
 const TAKES_PER_LOOK = 64;
-/** What two full mailboxes hold. */
-const KEPT_CHUNKS_MAX = 8;
+/** What eight full mailboxes hold: 256 KiB of headers and short payloads, which a cache keeps. */
+const KEPT_CHUNKS_MAX = 32;
 const KEPT_SHARE = 8;
 /**
  * The last word of the line in which a slot's payload begins: no payload but an inline one reaches

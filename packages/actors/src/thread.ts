@@ -395,6 +395,6 @@ export class ActorThread implements ProgramScope, RefHome {
     const [low, high] = payload as readonly [number, number];
     const behaviour = this.behaviourOf(low, high);
     if (behaviour >= 0 && this.programs[behaviour] === undefined) this.unknown.add(behaviour);
-    return this.makeRef(low, high);
+    return this.refAt(low, high) ?? this.makeRef(low, high);
   }
 }

@@ -68,15 +68,19 @@ export interface HeldHandler {
 export interface TurnRecord {
   /** Messages that were handled. Of an own buffer, so that its place is a constant in code. */
   readonly handled: Int32Array;
+  /** Ids, two words each, of actors whose behaviours were found imported; by their low bits. */
+  readonly known: Int32Array;
   held: HeldHandler | undefined;
   /** What `held` left of the turn's reductions. */
   reductions: number;
 }
 
+const KNOWN_ACTORS = 256;
+
 /** A thread's record of turns. */
 export function newTurnRecord(): TurnRecord {
   const handled = new Int32Array(new ArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  return { handled, held: undefined, reductions: 0 };
+  return { handled, known: new Int32Array(2 * KNOWN_ACTORS), held: undefined, reductions: 0 };
 }
 
 /** The `self` of handlers, as turns see it. */
@@ -118,7 +122,7 @@ export function turnFunction(
 ): Turn {
   const { mail, programs, turns, references: { isChecked } } = scope;
   const names: Record<string, unknown> = {
-    ...placeNames(mail), scope, programs, turns, handled: turns.handled, isHeld,
+    ...placeNames(mail), scope, programs, turns, isHeld, handled: turns.handled, known: turns.known,
   };
   for (const [n, message] of messages.entries()) {
     names[`View${n}`] = message.View;
@@ -193,7 +197,7 @@ function caseOf(scope: TurnScope): (message: DispatchedMessage, n: number) => st
     return `case ${n}: {
     const view = view${n};
     view.at = at + ${PAYLOAD};
-    ${refs.map((offset) => requireOf(scope.mail, `words[at + ${PAYLOAD + offset}]`)).join(' ')}
+    ${refs.map((offset) => requireOf(scope.mail, PAYLOAD + offset)).join(' ')}
     ${isValue ? `view.value = scope.readValue(slot, ${isLent});` : ''}
     ${isReply ? replyCall(n, nowhere) : `const result = handler${n}(self, view);`}
     if (result !== undefined && isHeld(result)) {
@@ -209,10 +213,22 @@ function caseOf(scope: TurnScope): (message: DispatchedMessage, n: number) => st
   };
 }
 
-/** Looks first whether the behaviour of a ref is imported. */
-function requireOf(mail: Mailboxes, low: string): string {
-  const known = `programs[words[${blockOf(mail, low)} + ${behaviour}]]`;
-  return `if (${known} === undefined) scope.requireRef(${low});`;
+/**
+ * Looks first whether the behaviour of the ref at a word of the slot is imported. Once for an
+ * actor: that is in its block, on the line which its owner writes with every message.
+ */
+function requireOf(mail: Mailboxes, word: number): string {
+  return `{
+    const refLow = words[at + ${word}];
+    const refHigh = words[at + ${word + 1}];
+    const entry = 2 * (refLow & ${KNOWN_ACTORS - 1});
+    if (known[entry] !== refLow || known[entry + 1] !== refHigh) {
+      if (programs[words[${blockOf(mail, 'refLow')} + ${behaviour}]] === undefined)
+        scope.requireRef(refLow);
+      known[entry] = refLow;
+      known[entry + 1] = refHigh;
+    }
+  }`;
 }
 
 /** Who ends without a reply may still hold the view: the next request gets another. */

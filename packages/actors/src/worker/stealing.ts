@@ -108,7 +108,9 @@ export class Stealing {
   /** Wakes a worker that sleeps while this one has many runnable actors. */
   share(nowMs: number): void {
     const runnable = this.mail.runQueue.size;
-    this.words[this.mail.threadBlock + RUNNABLE] = runnable;
+    // A store of the same number would take the line from every worker that reads it.
+    if (this.runnableOf(this.thread.index) !== runnable)
+      this.words[this.mail.threadBlock + RUNNABLE] = runnable;
     if (runnable < STEAL_THRESHOLD || this.workers === 1) return;
     if (nowMs < this.wakeMs + this.wakePauseMs) return;
     const sleeper = this.first((at) => this.words[at + SLEEPING] !== 0);

@@ -149,7 +149,7 @@ export class Succession {
           continue;
         }
         words[this.#mail.slotBase + slot * SLOT_WORDS + NEXT] = 0;
-        this.#mail.appendList(block, slot);
+        this.#mail.appendList(block, slot, slot);
       }
       const isIdle =
         words[block + plain.mailboxHead] === 0 &&

@@ -101,7 +101,8 @@ export function createTurns(
     words[turnSequence] += 1;
     if (turned !== DONE) return;
     if (words[block + LOCAL_DEBT] < 0) mail.returnCredits(block);
-    if (words[block + HEAD] !== 0 || words[block + REMOTE_STACK] !== 0) mail.schedule(index, block);
+    // What came to the remote stack during the turn is announced (NOTICE-1).
+    if (words[block + HEAD] !== 0) mail.schedule(index, block);
     else words[block + SCHEDULED] = 0;
   }
 

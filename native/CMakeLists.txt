@@ -72,7 +72,9 @@ add_library(core STATIC
   core/cuda/compiler.cc
   core/cuda/context.cc
   core/cuda/driver.cc
+  core/cuda/graph.cc
   core/cuda/library.cc
+  core/cuda/peer.cc
   core/cuda/platform.cc
   core/cuda/status.cc
   core/cuda/stream.cc

@@ -31,6 +31,9 @@ void throwFailure(napi_env env, const Failure& failure) {
     case Reason::codeRefused:
       napi_throw_error(env, kDeviceCodeRefused, text);
       break;
+    case Reason::notSupported:
+      napi_throw_error(env, kDeviceNotSupported, text);
+      break;
     case Reason::lost:
       napi_throw_error(env, kDeviceLost, text);
       break;

@@ -1,6 +1,7 @@
 #include "device.h"
 
 #include <cstring>
+#include <span>
 #include <unordered_map>
 
 #include "arguments.h"
@@ -161,14 +162,55 @@ napi_value release(const Arguments& arguments) {
   return nullptr;
 }
 
-napi_value run(const Arguments& arguments) {
+std::span<const uint32_t> wordsOf(const Arguments& arguments) {
   const Elements words = arguments.elements(0, napi_uint32_array);
   const uint64_t length = arguments.whole(1);
   if (length > words.count) {
     throw Failure(Reason::outOfRange, std::to_string(length) + " words of an array of " +
                                           std::to_string(words.count));
   }
-  deviceOf(arguments).run(static_cast<const uint32_t*>(words.at), length);
+  return {static_cast<const uint32_t*>(words.at), length};
+}
+
+napi_value run(const Arguments& arguments) {
+  const auto words = wordsOf(arguments);
+  deviceOf(arguments).run(words.data(), words.size());
+  return nullptr;
+}
+
+napi_value capture(const Arguments& arguments) {
+  const auto words = wordsOf(arguments);
+  return number(arguments.env, deviceOf(arguments).capture(words.data(), words.size()));
+}
+
+napi_value replay(const Arguments& arguments) {
+  deviceOf(arguments).replay(arguments.whole(0));
+  return nullptr;
+}
+
+napi_value releaseGraph(const Arguments& arguments) {
+  deviceOf(arguments).releaseGraph(arguments.whole(0));
+  return nullptr;
+}
+
+Device& peerOf(const Arguments& arguments) {
+  return deviceOf(Arguments(arguments.env, arguments.object(0), nullptr));
+}
+
+napi_value enablePeer(const Arguments& arguments) {
+  deviceOf(arguments).enablePeer(peerOf(arguments));
+  return nullptr;
+}
+
+napi_value copyFromPeer(const Arguments& arguments) {
+  const auto field = [&](const char* name) {
+    return arguments.wholeOf(arguments.property(arguments.object(1), name));
+  };
+  // Before the devices are taken: a getter could close them.
+  const device::Position source{field("source"), field("sourceOffsetBytes")};
+  const device::Position target{field("target"), field("targetOffsetBytes")};
+  const uint64_t size = field("sizeBytes");
+  deviceOf(arguments).copyFromPeer(peerOf(arguments), source, target, size);
   return nullptr;
 }
 
@@ -231,6 +273,11 @@ napi_value objectOf(napi_env env, std::unique_ptr<Device> device) {
       method("binaryOf", guarded<binaryOf, 1>),
       method("release", guarded<release, 1>),
       method("run", guarded<run, 2>),
+      method("capture", guarded<capture, 2>),
+      method("replay", guarded<replay, 1>),
+      method("releaseGraph", guarded<releaseGraph, 1>),
+      method("enablePeer", guarded<enablePeer, 1>),
+      method("copyFromPeer", guarded<copyFromPeer, 2>),
       method("synchronize", guarded<synchronize, 0>),
       method("close", guarded<close, 0>),
   };

@@ -12,6 +12,8 @@ const SCALE = `extern "C" __global__ void scale(
   data[first + threadIdx.x] *= factor;
 }`;
 const SHAPE = { workgroup: [4, 1, 1], buffers: 1, uniforms: 1 } as const;
+const NO_MEMORY =
+  'out of memory (2): use a smaller batch or model, or end what else uses the device';
 
 const bytesOf = (words: Uint32Array): Uint8Array => new Uint8Array(words.buffer);
 
@@ -157,9 +159,9 @@ describe.each([
   });
 
   test.each([
-    ['open=2', 'DEVICE_OUT_OF_MEMORY', 'opening the device: out of memory (2)'],
-    ['allocateHost=2', 'DEVICE_OUT_OF_MEMORY', 'pinning host memory: out of memory (2)'],
-    ['allocate=2', 'DEVICE_OUT_OF_MEMORY', 'allocating: out of memory (2)'],
+    ['open=2', 'DEVICE_OUT_OF_MEMORY', `opening the device: ${NO_MEMORY}`],
+    ['allocateHost=2', 'DEVICE_OUT_OF_MEMORY', `pinning host memory: ${NO_MEMORY}`],
+    ['allocate=2', 'DEVICE_OUT_OF_MEMORY', `allocating: ${NO_MEMORY}`],
     ['load=222', 'DEVICE_CODE_REFUSED', 'loading a kernel: the driver is older than the compiler ' +
       '(222): install a newer driver, or name the folder of an older compiler'],
     ['launch=701', 'DEVICE_FAILED',

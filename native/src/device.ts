@@ -1,8 +1,9 @@
 /**
  * Devices of a driver, in the shape of `NativeDriver` of @ganglion/gpu. What a device refuses is an
- * Error with a code: DEVICE_OUT_OF_MEMORY, DEVICE_CODE_REFUSED, DEVICE_LOST or DEVICE_FAILED. Wrong
- * arguments are a TypeError NATIVE_ARGUMENT_INVALID or a RangeError NATIVE_OUT_OF_RANGE and have no
- * effect; after `close`, all but `close` throws NATIVE_DEVICE_CLOSED.
+ * Error with a code: DEVICE_OUT_OF_MEMORY, DEVICE_CODE_REFUSED, DEVICE_NOT_SUPPORTED, DEVICE_LOST
+ * or DEVICE_FAILED. Wrong arguments are a TypeError NATIVE_ARGUMENT_INVALID or a RangeError
+ * NATIVE_OUT_OF_RANGE and have no effect; after `close`, all but `close` throws
+ * NATIVE_DEVICE_CLOSED.
  */
 
 export interface DeviceInfo {
@@ -33,6 +34,15 @@ export interface KernelShape {
   readonly workgroup: readonly [number, number, number];
   readonly buffers: number;
   readonly uniforms: number;
+}
+
+/** From a buffer of a peer to one of the device. */
+interface PeerCopy {
+  readonly source: number;
+  readonly sourceOffsetBytes: number;
+  readonly target: number;
+  readonly targetOffsetBytes: number;
+  readonly sizeBytes: number;
 }
 
 /** Belongs to the thread that opened it, and ends with it at the latest. */
@@ -69,6 +79,19 @@ export interface OpenDevice {
    * words are checked before the first starts.
    */
   run(words: Uint32Array, length: number): void;
+  /** A graph of what `run` would start; nothing runs. CUDA and ROCm alone have graphs and peers. */
+  capture(words: Uint32Array, length: number): number;
+  /** Starts a graph. It is a wrong argument once one of its buffers or kernels has ended. */
+  replay(graph: number): void;
+  /** Waits for what was launched before. */
+  releaseGraph(graph: number): void;
+  /**
+   * From now on copies from `peer` do not pass through the host.
+   * @throws DEVICE_NOT_SUPPORTED for a device of another driver or kind, or one without a link
+   */
+  enablePeer(peer: OpenDevice): void;
+  /** After what both devices were given before, and before what they are given later. */
+  copyFromPeer(peer: OpenDevice, copy: PeerCopy): void;
   synchronize(): void;
   /** Waits for what is running and frees everything. */
   close(): void;

@@ -25,8 +25,8 @@ void findCuda(Api& api, Finder& find) {
   find(api.waitForEvent, "cuEventSynchronize");
   find(api.allocate, "cuMemAlloc_v2");
   find(api.free, "cuMemFree_v2");
-  find.optional(api.allocateInOrder, "cuMemAllocAsync");
-  find.optional(api.freeInOrder, "cuMemFreeAsync");
+  find(api.allocateInOrder, "cuMemAllocAsync");
+  find(api.freeInOrder, "cuMemFreeAsync");
   find(api.allocateHost, "cuMemHostAlloc");
   find(api.freeHost, "cuMemFreeHost");
   find(api.copyToDevice, "cuMemcpyHtoDAsync_v2");
@@ -36,6 +36,18 @@ void findCuda(Api& api, Finder& find) {
   find(api.getFunction, "cuModuleGetFunction");
   find(api.getFunctionAttribute, "cuFuncGetAttribute");
   find(api.launch, "cuLaunchKernel");
+  find(api.streamWaitForEvent, "cuStreamWaitEvent");
+  find(api.canAccessPeer, "cuDeviceCanAccessPeer");
+  find(api.getPool, "cuDeviceGetDefaultMemPool");
+  find(api.setPoolAccess, "cuMemPoolSetAccess");
+  find(api.enablePeerContext, "cuCtxEnablePeerAccess");
+  find(api.copyBetweenContexts, "cuMemcpyPeerAsync");
+  find(api.beginCapture, "cuStreamBeginCapture_v2");
+  find(api.endCapture, "cuStreamEndCapture");
+  find(api.destroyGraph, "cuGraphDestroy");
+  find(api.instantiateGraph, "cuGraphInstantiateWithFlags");
+  find(api.destroyExecutable, "cuGraphExecDestroy");
+  find(api.launchGraph, "cuGraphLaunch");
 }
 
 void findHip(Api& api, Finder& find) {
@@ -60,8 +72,8 @@ void findHip(Api& api, Finder& find) {
   find(api.waitForEvent, "hipEventSynchronize");
   find(api.allocate, "hipMalloc");
   find(api.free, "hipFree");
-  find.optional(api.allocateInOrder, "hipMallocAsync");
-  find.optional(api.freeInOrder, "hipFreeAsync");
+  find(api.allocateInOrder, "hipMallocAsync");
+  find(api.freeInOrder, "hipFreeAsync");
   find(api.allocateHost, "hipHostMalloc");
   find(api.freeHost, "hipHostFree");
   find(api.copyToDevice, "hipMemcpyHtoDAsync");
@@ -71,6 +83,18 @@ void findHip(Api& api, Finder& find) {
   find(api.getFunction, "hipModuleGetFunction");
   find(api.getFunctionAttribute, "hipFuncGetAttribute");
   find(api.launch, "hipModuleLaunchKernel");
+  find(api.streamWaitForEvent, "hipStreamWaitEvent");
+  find(api.canAccessPeer, "hipDeviceCanAccessPeer");
+  find(api.getPool, "hipDeviceGetDefaultMemPool");
+  find(api.setPoolAccess, "hipMemPoolSetAccess");
+  find(api.enablePeerDevice, "hipDeviceEnablePeerAccess");
+  find(api.copyBetweenDevices, "hipMemcpyPeerAsync");
+  find(api.beginCapture, "hipStreamBeginCapture");
+  find(api.endCapture, "hipStreamEndCapture");
+  find(api.destroyGraph, "hipGraphDestroy");
+  find(api.instantiateGraph, "hipGraphInstantiateWithFlags");
+  find(api.destroyExecutable, "hipGraphExecDestroy");
+  find(api.launchGraph, "hipGraphLaunch");
 }
 
 }  // namespace
@@ -80,7 +104,10 @@ std::optional<Api> findApi(const Platform& platform, const std::string& folder) 
   if (find.library == nullptr) return std::nullopt;
   Api api;
   (platform.isCuda ? findCuda : findHip)(api, find);
-  return find.isComplete ? std::optional(api) : std::nullopt;
+  api.isComplete = find.isComplete;
+  const bool namesDevices =
+      api.initialize && api.getVersion && api.getDeviceCount && api.getDevice && api.getName;
+  return namesDevices ? std::optional(api) : std::nullopt;
 }
 
 }  // namespace ganglion::cuda

@@ -20,8 +20,30 @@ using StreamId = struct StreamObject*;
 using EventId = struct EventObject*;
 using ModuleId = struct ModuleObject*;
 using FunctionId = struct FunctionObject*;
+using PoolId = struct PoolObject*;
+using GraphId = struct GraphObject*;
+// A graph that is instantiated, and can be launched.
+using ExecutableId = struct ExecutableObject*;
 
+// Equal in CUDA and HIP.
 inline constexpr Status kSuccess = 0;
+inline constexpr Status kNoDevice = 100;
+inline constexpr Status kInvalidDevice = 101;
+inline constexpr Status kPeerAccessUnsupported = 217;
+inline constexpr Status kPeerAccessAlreadyEnabled = 704;
+inline constexpr uint32_t kNonBlocking = 1;
+inline constexpr uint32_t kDisableTiming = 2;
+inline constexpr int32_t kMaxThreadsPerBlock = 0;
+inline constexpr int32_t kCaptureThreadLocal = 1;
+inline constexpr int32_t kLocationDevice = 1;
+inline constexpr int32_t kAccessReadWrite = 3;
+
+// Who may use the memory of a pool.
+struct PoolAccess {
+  int32_t location;
+  DeviceId device;
+  int32_t flags;
+};
 
 struct Api {
   Status (*initialize)(uint32_t flags);
@@ -47,16 +69,29 @@ struct Api {
   Status (*destroyEvent)(EventId);
   Status (*recordEvent)(EventId, StreamId);
   Status (*waitForEvent)(EventId);
+  // The stream waits, not the host.
+  Status (*streamWaitForEvent)(StreamId, EventId, uint32_t flags);
 
   Status (*allocate)(Address*, size_t size);
   Status (*free)(Address);
-  // From the device's pool, in the order of a stream; null in drivers before 11.2 and 5.1.
-  Status (*allocateInOrder)(Address*, size_t size, StreamId) = nullptr;
-  Status (*freeInOrder)(Address, StreamId) = nullptr;
+  // From the device's pool, in the order of a stream.
+  Status (*allocateInOrder)(Address*, size_t size, StreamId);
+  Status (*freeInOrder)(Address, StreamId);
   Status (*allocateHost)(void** bytes, size_t size, uint32_t flags);
   Status (*freeHost)(void* bytes);
   Status (*copyToDevice)(Address, const void* bytes, size_t size, StreamId);
   Status (*copyToHost)(void* bytes, Address, size_t size, StreamId);
+
+  Status (*canAccessPeer)(int32_t* can, DeviceId, DeviceId peer);
+  Status (*getPool)(PoolId*, DeviceId);
+  Status (*setPoolAccess)(PoolId, const PoolAccess*, size_t count);
+  // CUDA names a peer by its context, HIP by its device.
+  Status (*enablePeerContext)(ContextId, uint32_t flags) = nullptr;
+  Status (*enablePeerDevice)(DeviceId, uint32_t flags) = nullptr;
+  Status (*copyBetweenContexts)(Address to, ContextId, Address from, ContextId, size_t size,
+                                StreamId) = nullptr;
+  Status (*copyBetweenDevices)(Address to, DeviceId, Address from, DeviceId, size_t size,
+                               StreamId) = nullptr;
 
   Status (*loadModule)(ModuleId*, const void* image);
   Status (*unloadModule)(ModuleId);
@@ -65,9 +100,19 @@ struct Api {
   Status (*launch)(FunctionId, uint32_t groupsX, uint32_t groupsY, uint32_t groupsZ,
                    uint32_t itemsX, uint32_t itemsY, uint32_t itemsZ, uint32_t dynamicBytes,
                    StreamId, void** parameters, void** extra);
+
+  Status (*beginCapture)(StreamId, int32_t mode);
+  Status (*endCapture)(StreamId, GraphId*);
+  Status (*destroyGraph)(GraphId);
+  Status (*instantiateGraph)(ExecutableId*, GraphId, uint64_t flags);
+  Status (*destroyExecutable)(ExecutableId);
+  Status (*launchGraph)(ExecutableId, StreamId);
+
+  // False for an old driver, of which only the functions up to `getName` may be called.
+  bool isComplete = false;
 };
 
-// Nothing where there is no such library, or it lacks a function.
+// Nothing where there is no such library, or it cannot even name its devices.
 std::optional<Api> findApi(const Platform& platform, const std::string& folder);
 
 }  // namespace ganglion::cuda

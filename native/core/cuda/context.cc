@@ -1,9 +1,9 @@
 #include "cuda/context.h"
 
+#include "cuda/graph.h"
+
 namespace ganglion::cuda {
 namespace {
-
-constexpr int32_t kMaxThreadsPerBlock = 0;
 
 struct Memory final : device::Memory {
   Memory(const Stream& of, Address at, uint64_t bytes, bool isOfPool)
@@ -36,17 +36,17 @@ struct Kernel final : device::Kernel {
   FunctionId function = nullptr;
 };
 
-Address addressOf(const device::Memory& memory) {
-  return static_cast<const Memory&>(memory).address;
-}
-
 bool hasPool(const Api& api, const Platform& platform, DeviceId device) {
   int32_t offered = 0;
   api.getAttribute(&offered, platform.attributes.memoryPools, device);
-  return offered != 0 && api.allocateInOrder != nullptr && api.freeInOrder != nullptr;
+  return offered != 0;
 }
 
 }  // namespace
+
+Address addressOf(const device::Memory& memory) {
+  return static_cast<const Memory&>(memory).address;
+}
 
 Context::Context(const Api& api, DeviceId device, Toolkit toolkit)
     : toolkit_(std::move(toolkit)),
@@ -144,6 +144,10 @@ void Context::launch(const device::Launch* launches, size_t count) {
                                      items[1], items[2], 0, stream_.id, parameters_.data(),
                                      nullptr));
   }
+}
+
+std::unique_ptr<device::Graph> Context::capture(const device::Launch* launches, size_t count) {
+  return std::make_unique<Graph>(stream_, [&] { launch(launches, count); });
 }
 
 void Context::synchronize() {

@@ -17,6 +17,9 @@ struct Toolkit {
   Target target;
 };
 
+// Of memory that a Context has allocated.
+Address addressOf(const device::Memory& memory);
+
 class Context final : public device::Context {
  public:
   Context(const Api& api, DeviceId device, Toolkit toolkit);
@@ -30,9 +33,13 @@ class Context final : public device::Context {
   std::unique_ptr<device::Kernel> restore(const std::string& binary, const std::string& name,
                                           const device::Shape& shape) override;
   void launch(const device::Launch* launches, size_t count) override;
+  std::unique_ptr<device::Graph> capture(const device::Launch* launches, size_t count) override;
+  void enablePeer(const device::Context& peer) override;
+  void copyFromPeer(const device::Context& peer, const device::PeerCopy& copy) override;
   void synchronize() override;
 
  private:
+  const Context& peerOf(const device::Context& other) const;
   std::unique_ptr<device::Kernel> load(std::string code, const std::string& name,
                                        const device::Shape& shape);
   std::string recipe() const;

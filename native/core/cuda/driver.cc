@@ -8,9 +8,6 @@
 namespace ganglion::cuda {
 namespace {
 
-constexpr Status kNoDevice = 100;
-// What HIP 5.2 says in its place.
-constexpr Status kInvalidDevice = 101;
 constexpr int32_t kMaxDevices = 64;
 // Kernels count elements of 4 bytes in a u32.
 constexpr uint64_t kMaxBufferBytes = uint64_t{4} << 32;
@@ -34,6 +31,10 @@ class Driver {
     status_ = api_->initialize(0);
     if (status_ == kSuccess) status_ = api_->getDeviceCount(&count_);
     count_ = status_ == kSuccess ? std::min(count_, kMaxDevices) : 0;
+    if (count_ > 0 && (!api_->isComplete || version_ < platform.oldestVersion)) {
+      isTooOld_ = true;
+      count_ = 0;
+    }
     hasCompiler_ = count_ > 0 && hasCompiler(platform, folder);
   }
 
@@ -44,11 +45,9 @@ class Driver {
     const DeviceId device = idOf(index);
     const auto& [workgroupSize, workgroupBytes, pools, major, minor] = platform_.attributes;
     device::Info info;
-    char name[256] = {};
-    api_->getName(name, sizeof name - 1, device);
     size_t bytes = 0;
     api_->getTotalMemory(&bytes, device);
-    info.name = name;
+    info.name = nameOf(device);
     info.driver = versionOf(platform_, version_);
     info.memoryBytes = bytes;
     info.bufferBytes = std::min<uint64_t>(bytes, kMaxBufferBytes) / 4 * 4;
@@ -61,6 +60,13 @@ class Driver {
   }
 
   std::unique_ptr<device::Device> open(uint64_t index) const {
+    if (isTooOld_) {
+      throw device::Failure(device::Reason::notSupported,
+                            nameOf(idOf(0)) + ", " + versionOf(platform_, version_) +
+                                ": the driver is too old: install one for " +
+                                versionOf(platform_, platform_.oldestVersion) + " or later");
+    }
+    // HIP 5.2 says "no such device" where it has none.
     if (status_ != kSuccess && status_ != kNoDevice && status_ != kInvalidDevice) {
       throw failureOf(versionOf(platform_, version_), "starting", status_);
     }
@@ -89,6 +95,12 @@ class Driver {
     return device;
   }
 
+  std::string nameOf(DeviceId device) const {
+    char name[256] = {};
+    api_->getName(name, sizeof name - 1, device);
+    return name;
+  }
+
   uint32_t attributeOf(DeviceId device, int32_t attribute) const {
     int32_t value = 0;
     api_->getAttribute(&value, attribute, device);
@@ -113,6 +125,7 @@ class Driver {
   const std::optional<Api> api_;
   Status status_ = kNoDevice;
   int32_t version_ = 0;
+  bool isTooOld_ = false;
   int32_t count_ = 0;
   bool hasCompiler_ = false;
 };

@@ -30,7 +30,11 @@ bool scales(const Platform& platform, const std::string& folder) {
   uint32_t found[4];
   device->read(data, 0, found, sizeof found);
   // Nobody waits for this one.
-  device->run(words, std::size(words));
+  device->replay(device->capture(words, std::size(words)));
+  // Nor for this copy, whose target ends first.
+  const std::unique_ptr<Device> peer = open(platform, folder, 1);
+  peer->enablePeer(*device);
+  peer->copyFromPeer(*device, {data, 0}, {peer->allocate(16), 0}, 16);
   device->free(data);
   device->release(kernel);
   device->allocate(16);
@@ -61,7 +65,9 @@ int main() {
     for (const char* call : {"initialize", "open", "createStream", "createEvent", "createEvent@2",
                              "allocateHost", "allocateHost@2", "compile", "load", "getFunction",
                              "allocate", "copyToDevice", "recordEvent", "launch", "launch@2",
-                             "waitForEvent", "copyToHost"}) {
+                             "waitForEvent", "copyToHost", "beginCapture", "endCapture",
+                             "instantiateGraph", "launchGraph", "enablePeer", "copyFromPeer",
+                             "streamWaitForEvent"}) {
       CHECK(fails(platform, folders[i], call));
     }
     CHECK(scales(platform, folders[i]));

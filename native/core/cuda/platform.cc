@@ -13,6 +13,7 @@ const Platform kCuda{
                    .majorVersion = 75, .minorVersion = 76},
     .major = 1000,
     .minor = 10,
+    .oldestVersion = 11'040,
     .options = {"--fmad=false", "--ftz=false", "--prec-div=true", "--prec-sqrt=true"},
 };
 
@@ -28,6 +29,7 @@ const Platform kRocm{
                    .majorVersion = 23, .minorVersion = 61},
     .major = 10'000'000,
     .minor = 100'000,
+    .oldestVersion = 50'200'000,
     .options = {"-ffp-contract=off", "-fno-fast-math", "-fno-gpu-flush-denormals-to-zero",
                 "-fhip-fp32-correctly-rounded-divide-sqrt"},
 };

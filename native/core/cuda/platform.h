@@ -23,6 +23,8 @@ struct Platform {
   } attributes;
   // What `getVersion` counts a major and a minor version as.
   int32_t major, minor;
+  // The first version with all functions of api.h.
+  int32_t oldestVersion;
   // NUMERICS-N2: every operation rounds once, as IEEE 754 says, and subnormal numbers are kept.
   std::vector<std::string> options;
 };

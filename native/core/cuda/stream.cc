@@ -6,16 +6,10 @@
 #include "cuda/status.h"
 
 namespace ganglion::cuda {
-namespace {
 
-constexpr uint32_t kNonBlocking = 1;
-constexpr uint32_t kDisableTiming = 2;
-
-}  // namespace
-
-Stream::Stream(const Api& of, DeviceId device, std::string named)
-    : api(of), name(std::move(named)) {
-  check("opening the device", api.createContext(&context_, 0, device));
+Stream::Stream(const Api& of, DeviceId on, std::string named)
+    : api(of), device(on), name(std::move(named)) {
+  check("opening the device", api.createContext(&context, 0, device));
   try {
     open();
   } catch (...) {
@@ -27,6 +21,7 @@ Stream::Stream(const Api& of, DeviceId device, std::string named)
 void Stream::open() {
   enter();
   check("making a stream", api.createStream(&id, kNonBlocking));
+  check("making an event", api.createEvent(&reached_, kDisableTiming));
   for (Half& half : halves_) {
     check("making an event", api.createEvent(&half.copied, kDisableTiming));
     void* bytes = nullptr;
@@ -45,12 +40,20 @@ void Stream::close() {
     if (half.bytes != nullptr) api.freeHost(half.bytes);
     if (half.copied != nullptr) api.destroyEvent(half.copied);
   }
+  if (reached_ != nullptr) api.destroyEvent(reached_);
   if (id != nullptr) api.destroyStream(id);
-  api.destroyContext(context_);
+  api.destroyContext(context);
 }
 
 void Stream::check(const char* doing, Status status) const {
   if (status != kSuccess) throw failureOf(name, doing, status);
+}
+
+void Stream::waitFor(const Stream& other) const {
+  other.enter();
+  other.check("recording an event", api.recordEvent(other.reached_, other.id));
+  enter();
+  check("waiting for a peer", api.streamWaitForEvent(id, other.reached_, 0));
 }
 
 Stream::Half& Stream::nextHalf() {

@@ -18,16 +18,20 @@ class Stream {
   Stream& operator=(const Stream&) = delete;
 
   // Before every call of the driver: a thread may have several devices open.
-  void enter() const { api.setContext(context_); }
+  void enter() const { api.setContext(context); }
   void check(const char* doing, Status status) const;
 
   void write(Address to, const void* bytes, uint64_t size);
   void read(Address from, void* into, uint64_t size);
   void synchronize() const { check("waiting", api.waitForStream(id)); }
+  // What this stream is given from now on runs after what `other` has been given. Enters this one.
+  void waitFor(const Stream& other) const;
 
   const Api api;
+  const DeviceId device;
   // The device and its driver, for what fails.
   const std::string name;
+  ContextId context = nullptr;
   StreamId id = nullptr;
 
  private:
@@ -43,7 +47,8 @@ class Stream {
   void close();
   Half& nextHalf();
 
-  ContextId context_ = nullptr;
+  // What other streams wait for.
+  EventId reached_ = nullptr;
   Half halves_[2];
   int next_ = 0;
 };

@@ -2,8 +2,8 @@
 // refuses is thrown as a Failure that names it.
 //
 // CONTEXT-1: writes, reads and launches take effect in the order of their calls.
-// CONTEXT-2: memory and kernels may end while launches use them; those go on.
-// CONTEXT-3: memory and kernels end before their context, which waits for what is running.
+// CONTEXT-2: memory, kernels and graphs may end while launches use them; those go on.
+// CONTEXT-3: they end before their context, which waits for what is running.
 // CONTEXT-4: imported memory is the host's again after `synchronize`, and ends only then.
 #pragma once
 
@@ -71,6 +71,22 @@ struct Launch {
   const uint32_t* uniforms;
 };
 
+// Launches that start by one call.
+struct Graph {
+  virtual ~Graph() = default;
+  // Only while all their memory and kernels live.
+  virtual void launch() = 0;
+};
+
+// Offsets and size are in bytes.
+struct PeerCopy {
+  const Memory& source;
+  uint64_t sourceOffset;
+  Memory& target;
+  uint64_t targetOffset;
+  uint64_t size;
+};
+
 class Context {
  public:
   virtual ~Context() = default;
@@ -93,6 +109,18 @@ class Context {
   }
   // Starts them, and waits for none.
   virtual void launch(const Launch* launches, size_t count) = 0;
+  // Starts none of them.
+  virtual std::unique_ptr<Graph> capture(const Launch*, size_t) {
+    throw Failure(Reason::notSupported, "the driver has no graphs");
+  }
+  // From now on copies from this peer do not pass through the host.
+  virtual void enablePeer(const Context&) {
+    throw Failure(Reason::notSupported, "the driver has no peer access");
+  }
+  // In the order of both contexts (CONTEXT-1); the host waits for neither.
+  virtual void copyFromPeer(const Context&, const PeerCopy&) {
+    throw Failure(Reason::notSupported, "the driver has no peer access");
+  }
   virtual void synchronize() = 0;
 };
 

@@ -37,6 +37,7 @@ uint32_t Device::importMemory(void* bytes, uint64_t sizeBytes) {
 void Device::free(uint64_t buffer) {
   if (buffers_.at(buffer).host != nullptr) synchronize();
   buffers_.remove(buffer);
+  ended_++;
 }
 
 Memory& Device::range(uint64_t buffer, uint64_t offset, uint64_t size) const {
@@ -85,18 +86,51 @@ uint32_t Device::restore(const std::string& binary, const std::string& name, con
   return kernels_.add(context_->restore(binary, name, shape));
 }
 
+void Device::release(uint64_t kernel) {
+  kernels_.remove(kernel);
+  ended_++;
+}
+
 void Device::run(const uint32_t* words, uint64_t length) {
-  if (length > kMaxWords) refuse(text(length) + " words, the limit is " + text(kMaxWords));
-  // A copy: other threads may change shared memory between check and use.
-  words_.assign(words, words + length);
-  decode();
+  decode(words, length);
   if (launches_.empty()) return;
-  if (pending_ + launches_.size() > kMaxPending) synchronize();
-  pending_ += launches_.size();
+  admit(launches_.size());
   context_->launch(launches_.data(), launches_.size());
 }
 
-void Device::decode() {
+uint32_t Device::capture(const uint32_t* words, uint64_t length) {
+  decode(words, length);
+  Captured captured{nullptr, words_, launches_.size(), ended_};
+  if (!launches_.empty()) captured.graph = context_->capture(launches_.data(), launches_.size());
+  return graphs_.add(std::make_unique<Captured>(std::move(captured)));
+}
+
+void Device::replay(uint64_t graph) {
+  Captured& captured = graphs_.at(graph);
+  if (captured.checkedAt != ended_) decode(captured.words.data(), captured.words.size());
+  captured.checkedAt = ended_;
+  if (captured.graph == nullptr) return;
+  admit(captured.launches);
+  captured.graph->launch();
+}
+
+void Device::copyFromPeer(const Device& peer, Position source, Position target, uint64_t size) {
+  if (&peer == this) refuse("a device is no peer of itself");
+  const PeerCopy copy{peer.range(source.buffer, source.offset, size), source.offset,
+                      range(target.buffer, target.offset, size), target.offset, size};
+  if (size != 0) context_->copyFromPeer(*peer.context_, copy);
+}
+
+// DEVICE-3.
+void Device::admit(size_t launches) {
+  if (pending_ + launches > kMaxPending) synchronize();
+  pending_ += launches;
+}
+
+void Device::decode(const uint32_t* words, uint64_t length) {
+  if (length > kMaxWords) refuse(text(length) + " words, the limit is " + text(kMaxWords));
+  // A copy: other threads may change shared memory between check and use.
+  words_.assign(words, words + length);
   launches_.clear();
   // Launches point into it, so it must not grow on the way.
   parts_.resize(words_.size() / 2);

@@ -15,6 +15,7 @@ enum class Reason {
   // Of the device.
   outOfMemory,
   codeRefused,
+  notSupported,
   lost,
   failed,
 };

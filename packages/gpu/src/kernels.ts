@@ -30,10 +30,11 @@ export type { HostDeviceOptions } from './kernel/host-device.js';
 export { referenceDevice } from './kernel/reference.js';
 export { deviceBackend } from './device/device-backend.js';
 export { cudaDevice, rocmDevice } from './device/cuda.js';
+export type { CudaOptions } from './device/cuda.js';
 export { openclDevice } from './device/opencl.js';
 export type { DriverOptions } from './device/driver-options.js';
 export { vulkanDevice } from './device/vulkan.js';
 export type {
-  BufferPart, Device, DeviceBuffer, DeviceFactory, DeviceLimits, KernelLaunch, LoadedKernel,
-  NativeDevice, NativeDeviceInfo, NativeDriver, NativeKernelShape,
+  BufferPart, Device, DeviceBuffer, DeviceFactory, DeviceLimits, Graph, KernelLaunch, LoadedKernel,
+  NativeDevice, NativeDeviceInfo, NativeDriver, NativeKernelShape, PeerCopy,
 } from './contract/device.js';

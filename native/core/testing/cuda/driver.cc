@@ -35,9 +35,9 @@ struct Module {
   const Entry* entry;
 };
 
-void checkRange(uint64_t address, size_t size) {
-  auto after = current->memory.upper_bound(address);
-  if (after == current->memory.begin()) misused("a copy of other memory");
+void checkRange(uint64_t address, size_t size, const Context* context = current) {
+  auto after = context->memory.upper_bound(address);
+  if (after == context->memory.begin()) misused("a copy of other memory");
   --after;
   if (address + size > after->first + after->second) misused("a copy past the end of its memory");
 }
@@ -78,12 +78,17 @@ Module load(const Code& code) {
   return {library, static_cast<const Entry*>(dlsym(library, "kernelEntry"))};
 }
 
+// `architecture1=80` is that of device 1 alone.
+int architectureOf(int device) {
+  return setting("architecture" + std::to_string(device), setting("architecture", 90));
+}
+
 // Code of another device does not run; PTX runs on later ones too.
 bool fits(const std::string& architecture) {
 #ifdef FAKE_HIP
   return architecture == "gfx90a:sramecc+:xnack-";
 #else
-  const int own = setting("architecture", 90);
+  const int own = architectureOf(current->device);
   const int compiled = std::stoi(architecture.substr(architecture.find('_') + 1));
   return architecture[0] == 's' ? compiled == own : compiled <= own;
 #endif
@@ -95,9 +100,9 @@ FUNCTION(cuInit, hipInit)(unsigned) { return statusOf("initialize"); }
 
 FUNCTION(cuDriverGetVersion, hipDriverGetVersion)(int* version) {
 #ifdef FAKE_HIP
-  *version = 60'300'042;
+  *version = setting("version", 60'300'042);
 #else
-  *version = 12'040;
+  *version = setting("version", 12'040);
 #endif
   return 0;
 }
@@ -122,12 +127,13 @@ FUNCTION(cuDeviceTotalMem_v2, hipDeviceTotalMem)(size_t* bytes, int) {
   return 0;
 }
 
-FUNCTION(cuDeviceGetAttribute, hipDeviceGetAttribute)(int* value, int attribute, int) {
+FUNCTION(cuDeviceGetAttribute, hipDeviceGetAttribute)(int* value, int attribute, int device) {
+  if (device >= setting("devices", 2)) return kInvalidDevice;
   const int pools = setting("pools", 1);
 #ifdef FAKE_HIP
   const std::map<int, int> values = {{56, 1024}, {74, 65536}, {88, pools}};
 #else
-  const int architecture = setting("architecture", 90);
+  const int architecture = architectureOf(device);
   const std::map<int, int> values = {
       {1, 1024}, {8, 49152}, {115, pools}, {75, architecture / 10}, {76, architecture % 10}};
 #endif
@@ -138,17 +144,18 @@ FUNCTION(cuDeviceGetAttribute, hipDeviceGetAttribute)(int* value, int attribute,
 }
 
 #ifdef FAKE_HIP
-FUNCTION(, hipGetDevicePropertiesR0600)(char* properties, int) {
-  const bool isNewer = setting("architecture", 90) != 90;
+FUNCTION(, hipGetDevicePropertiesR0600)(char* properties, int device) {
+  const bool isNewer = architectureOf(device) != 90;
   std::strcpy(properties + 1160, isNewer ? "gfx950:sramecc+:xnack-" : "gfx90a:sramecc+:xnack-");
   return 0;
 }
 #endif
 
-FUNCTION(cuCtxCreate_v2, hipCtxCreate)(Context** context, unsigned, int) {
+FUNCTION(cuCtxCreate_v2, hipCtxCreate)(Context** context, unsigned, int device) {
   const int status = statusOf("open");
   if (status != 0) return status;
   current = *context = new Context;
+  current->device = device;
   return 0;
 }
 
@@ -189,7 +196,7 @@ FUNCTION(cuStreamSynchronize, hipStreamSynchronize)(Stream* stream) {
 FUNCTION(cuEventCreate, hipEventCreateWithFlags)(Event** event, unsigned) {
   if (const int status = failure("createEvent")) return status;
   current->objects++;
-  *event = new Event;
+  *event = new Event{current};
   return 0;
 }
 
@@ -201,6 +208,8 @@ FUNCTION(cuEventDestroy_v2, hipEventDestroy)(Event* event) {
 
 FUNCTION(cuEventRecord, hipEventRecord)(Event* event, Stream* stream) {
   if (const int status = failure("recordEvent")) return status;
+  if (event->context != stream->context) misused("an event of another context is recorded");
+  event->stream = stream->self;
   event->number = stream->added;
   return 0;
 }
@@ -231,6 +240,7 @@ FUNCTION(cuMemAllocAsync, hipMallocAsync)(uint64_t* address, size_t size, Stream
 }
 
 FUNCTION(cuMemFreeAsync, hipFreeAsync)(uint64_t address, Stream* stream) {
+  if (capture != nullptr) misused("memory is freed during a capture");
   add(stream, [context = current, address] { release(context, address); });
   return current->status;
 }
@@ -318,3 +328,6 @@ FUNCTION(cuLaunchKernel, hipModuleLaunchKernel)
   });
   return 0;
 }
+
+#include "graphs.inc"
+#include "peers.inc"

@@ -93,7 +93,7 @@ it.for(['cuda', 'rocm'] as const)(
     if (folder === undefined) return skip('no fakes: build the addon on Linux');
     // Worker threads inherit the first, and the fakes see the second.
     process.env[`GANGLION_${device.toUpperCase()}_LIBRARIES`] = folder;
-    process.env['GANGLION_FAKE_CUDA'] = 'launch@300=700';
+    process.env['GANGLION_FAKE_CUDA'] = 'launchGraph@30=700';
     const { result, events } = await run({ name: device, device });
     delete process.env['GANGLION_FAKE_CUDA'];
     expect(result.summary).toMatchObject({ weightsHash: expected, restarts: 1 });

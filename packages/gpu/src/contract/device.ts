@@ -31,6 +31,26 @@ export interface BufferPart {
   readonly length?: number | undefined;
 }
 
+/** Launches that were checked and handed to the driver once, and start by one call. */
+export interface Graph {
+  /**
+   * @throws GpuError GPU_LAUNCH_INVALID once one of its buffers or kernels has ended; nothing ran
+   *   then. GPU_STALE_SLOT after `release`.
+   */
+  launch(): void;
+  /** What was launched before goes on. @throws GpuError GPU_STALE_SLOT the second time */
+  release(): void;
+}
+
+/** From a buffer of a peer to one of the device. */
+export interface PeerCopy {
+  readonly source: DeviceBuffer;
+  readonly sourceOffsetBytes: number;
+  readonly target: DeviceBuffer;
+  readonly targetOffsetBytes: number;
+  readonly sizeBytes: number;
+}
+
 export interface DeviceLimits {
   /** Of one buffer. */
   readonly bufferBytes: number;
@@ -70,6 +90,8 @@ export type NumberPromise = 'rounding' | 'subnormal' | 'nonFinite';
  * DEVICE-4: sizes and byte ranges that a buffer cannot have throw GPU_SHAPE_MISMATCH.
  * DEVICE-5: the host may use imported memory from `importMemory` to the first launch, write or read
  *   that names its buffer, and again from each `synchronize` to the next; it sees what was written.
+ * DEVICE-6: launching a graph is `launch` of its launches as they were when it was captured, on
+ *   what their buffers hold now. A graph keeps neither buffers nor kernels alive.
  */
 export interface Device {
   readonly info: GpuInfo;
@@ -97,6 +119,17 @@ export interface Device {
   unload(kernel: LoadedKernel): void;
   /** Starts all, in order. @throws GpuError GPU_LAUNCH_INVALID; nothing ran then. */
   launch(launches: readonly KernelLaunch[]): void;
+  /**
+   * A graph of these launches (DEVICE-6); nothing runs. Devices without graphs have no such method.
+   * @throws GpuError GPU_LAUNCH_INVALID, GPU_OUT_OF_MEMORY
+   */
+  readonly capture?: ((launches: readonly KernelLaunch[]) => Graph) | undefined;
+  /**
+   * Copies from another device of this thread, not through the host, in the order of both devices
+   * (DEVICE-1). Devices without peer access have no such method.
+   * @throws GpuError GPU_NOT_SUPPORTED for a peer of another driver or kind, or one without a link
+   */
+  readonly copyFromPeer?: ((peer: Device, copy: PeerCopy) => void) | undefined;
   synchronize(): void;
   /** Frees everything. */
   close(): void;
@@ -119,8 +152,8 @@ export interface NativeDeviceInfo extends DeviceLimits {
 /**
  * One device through a driver of the native addon, which knows memory, texts and launches, and
  * nothing of kernels as data. What it throws is an Error with a `code`: 'DEVICE_OUT_OF_MEMORY',
- * 'DEVICE_CODE_REFUSED' (the message is the compiler's log), 'DEVICE_LOST' or 'DEVICE_FAILED'; a
- * TypeError or RangeError for arguments.
+ * 'DEVICE_CODE_REFUSED' (the message is the compiler's log), 'DEVICE_NOT_SUPPORTED', 'DEVICE_LOST'
+ * or 'DEVICE_FAILED'; a TypeError or RangeError for arguments.
  */
 export interface NativeDevice {
   readonly info: NativeDeviceInfo;
@@ -144,6 +177,14 @@ export interface NativeDevice {
    * y and z, a buffer and its first element for each buffer, and a word for each uniform.
    */
   run(words: Uint32Array, length: number): void;
+  /** A graph of what `run` would start. CUDA and ROCm alone have graphs and peers. */
+  capture(words: Uint32Array, length: number): number;
+  /** @throws RangeError once a buffer or kernel of the graph has ended */
+  replay(graph: number): void;
+  releaseGraph(graph: number): void;
+  /** Before the first copy from this peer. */
+  enablePeer(peer: NativeDevice): void;
+  copyFromPeer(peer: NativeDevice, copy: PeerCopy): void;
   synchronize(): void;
   close(): void;
 }

@@ -57,7 +57,7 @@ describe.each<readonly ['cuda' | 'rocm', Make, NativeDriver | string]>([
 
   it.each([
     ['allocate=2', 'GPU_OUT_OF_MEMORY', /^8 bytes asked of the \w+ backend, whose device has/],
-    ['launch=700', 'GPU_DEVICE_FAILED', /: fake GPU 1, .*: launching a kernel: .* \(700\)$/],
+    ['launch=700', 'GPU_DEVICE_FAILED', /: fake GPU 1, .*: launching a kernel: .* \(700\): open/],
     ['copyToHost=214', 'GPU_DEVICE_LOST', /: fake GPU 1, .*: reset the device$/],
     ['load=222', 'GPU_KERNEL_REFUSED', /the driver is older than the compiler \(222\)/],
   ])('%s is %s, and a new backend is as before', (words, code, message) => {

@@ -8,27 +8,43 @@ import { nativeDevice } from './native-device.js';
 
 /** CUDA, and HIP, which is the same under other names. */
 
+/** Options of `cuda` and `rocm`. */
+export interface CudaOptions extends DriverOptions {
+  /**
+   * Whether a program that runs again on the same memory is replayed as a graph.
+   * @default true
+   */
+  readonly graphs?: boolean | undefined;
+  /**
+   * Others of `driver.devices()` that this one is to work with. Unless they are of its kind and it
+   * has access to their memory, opening it throws GPU_NOT_SUPPORTED.
+   * @default none
+   */
+  readonly peers?: readonly number[] | undefined;
+}
+
 /** Programs on an NVIDIA GPU of this machine. @throws GpuError GPU_OPTION_INVALID */
-export function cuda(options: DriverOptions): BackendFactory<'cuda'> {
+export function cuda(options: CudaOptions): BackendFactory<'cuda'> {
   return deviceBackend('cuda', cudaDevice(options));
 }
 
 /** Programs on an AMD GPU of this machine. @throws GpuError GPU_OPTION_INVALID */
-export function rocm(options: DriverOptions): BackendFactory<'rocm'> {
+export function rocm(options: CudaOptions): BackendFactory<'rocm'> {
   return deviceBackend('rocm', rocmDevice(options));
 }
 
 /** The device itself, for kernels of one's own. @throws GpuError GPU_OPTION_INVALID */
-export function cudaDevice(options: DriverOptions): DeviceFactory {
+export function cudaDevice(options: CudaOptions): DeviceFactory {
   return open('cuda', options);
 }
 
 /** As `cudaDevice`. */
-export function rocmDevice(options: DriverOptions): DeviceFactory {
+export function rocmDevice(options: CudaOptions): DeviceFactory {
   return open('rocm', options);
 }
 
-function open(backend: string, options: DriverOptions): DeviceFactory {
-  const resolved = resolveDriverOptions(backend, options);
-  return nativeDevice({ backend, ...resolved, writerFor: () => writeCuda });
+function open(backend: string, options: CudaOptions): DeviceFactory {
+  const resolved = resolveDriverOptions(backend, options, ['graphs', 'peers']);
+  const { graphs = true, peers = [] } = options;
+  return nativeDevice({ backend, ...resolved, graphs, peers, writerFor: () => writeCuda });
 }

@@ -28,6 +28,8 @@ export class DeviceHeap {
   /** Of each buffer, as long as the pool holds it. */
   readonly #arenas = new Map<DeviceBuffer, number>();
   readonly #freed: number[] = [];
+  /** What the device said when it last refused a buffer of the present `take`. */
+  #refusal = '';
 
   constructor(device: Device) {
     this.#device = device;
@@ -43,6 +45,7 @@ export class DeviceHeap {
 
   /** @throws GpuError GPU_OUT_OF_MEMORY */
   take(sizeBytes: number): Taken<DeviceMemory> {
+    this.#refusal = '';
     try {
       const block = this.#pool.allocate({ sizeBytes, owner: 'backend', stream: 0 });
       const { buffer, offset } = block;
@@ -55,7 +58,7 @@ export class DeviceHeap {
       if (!(error instanceof MemoryError)) throw error;
       const { backend, memoryBytes } = this.#device.info;
       const message = `${sizeBytes} bytes asked of the ${backend} backend, whose device has ` +
-        `${memoryBytes}: ${error.message}`;
+        `${memoryBytes}: ${error.message}${this.#refusal}`;
       throw new GpuError('GPU_OUT_OF_MEMORY', message, { cause: error });
     }
   }
@@ -66,8 +69,9 @@ export class DeviceHeap {
       this.#arenas.set(buffer, this.#freed.pop() ?? this.#arenas.size);
       return buffer;
     } catch (error) {
-      if (error instanceof GpuError && error.code === 'GPU_OUT_OF_MEMORY') return undefined;
-      throw error;
+      if (!(error instanceof GpuError && error.code === 'GPU_OUT_OF_MEMORY')) throw error;
+      this.#refusal = `; ${error.message}`;
+      return undefined;
     }
   }
 

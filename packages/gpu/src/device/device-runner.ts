@@ -7,12 +7,14 @@ import { lowerProgram } from '../lowering/lower.js';
 import type { KernelStep, LabelStep, Step } from '../lowering/step.js';
 import { byteLength } from '../shape.js';
 import type { DeviceMemory } from './device-memory.js';
+import { GraphCache } from './graph-cache.js';
 import type { LabelCheck } from './label-check.js';
+import { checkHostLabels, hoistLabelChecks } from './label-check.js';
 import type { LoadedKernels } from './loaded-kernels.js';
 
 /**
- * A program on a device: lowered and loaded when it is compiled; running hands over the launches
- * between two checks of labels at once.
+ * A program on a device: lowered and loaded when it is compiled; running checks the labels that it
+ * is given and hands over all launches at once. Only labels that it computes split them.
  */
 
 /** What all programs of a backend share. */
@@ -25,7 +27,7 @@ export interface DeviceParts {
 
 /** Launches up to the next check of labels, and the check. */
 interface Run {
-  readonly launches: readonly KernelLaunch[];
+  readonly launches: GraphCache;
   readonly check: LabelStep | undefined;
 }
 
@@ -43,12 +45,16 @@ export class DeviceRunner implements Runner<DeviceMemory> {
   readonly #runs: Run[] = [];
   /** Where each value is given to a launch. */
   readonly #places: Mutable<BufferPart>[];
+  /** Of each value. */
+  readonly #sizesBytes: readonly number[];
   readonly #scratchOffsets: readonly number[];
   readonly #kernels: Kernel[] = [];
   /** Values that are copied, by id; parts are with their wholes. */
   readonly #copied = new Map<ValueId, Copied>();
   /** Values that kernels use in arena memory. */
   readonly #imported = new Set<ValueId>();
+  /** Whole numbers that are given in arena memory, where the host can check them as labels. */
+  readonly #hostLabels = new Map<ValueId, Int32Array>();
   #scratch: DeviceMemory | undefined;
 
   /** @param program validated. */
@@ -57,10 +63,11 @@ export class DeviceRunner implements Runner<DeviceMemory> {
     this.#parts = parts;
     const { steps, scratch, scratchBytes } = lowerProgram(program, parts.device.limits);
     this.#scratchOffsets = scratch;
+    this.#sizesBytes = program.values.map(({ shape, dtype }) => byteLength(shape, dtype));
     this.#places = [...program.values, ...scratch].map(() => ({ buffer: 0, first: 0 }));
     if (scratchBytes > 0) parts.scratch.reserve(scratchBytes);
     try {
-      this.#load(steps);
+      this.#load(hoistLabelChecks(program, steps));
     } catch (error) {
       this.release();
       throw error;
@@ -70,13 +77,14 @@ export class DeviceRunner implements Runner<DeviceMemory> {
   place(id: ValueId, memory: DeviceMemory, first: number): void {
     const [value, place] = [this.#program.values[id], this.#places[id]];
     if (value === undefined || place === undefined) return;
-    const sizeBytes = byteLength(value.shape, value.dtype);
+    const sizeBytes = this.#sizesBytes[id] as number; // one for each value
     const firstByte = memory.start + first;
     place.buffer = memory.buffer;
     place.first = Math.floor(firstByte / 4);
     place.length = Math.ceil((firstByte + sizeBytes) / 4) - place.first;
     // What has no elements may lie where its buffer ends, and no launch begins there.
     if (place.length === 0) place.first = 0;
+    if (value.dtype === 'i32' && !this.#isWritten(id)) this.#placeLabels(id, memory, first);
     this.#copied.delete(id);
     this.#imported.delete(id);
     if (memory.host === undefined || value.part !== undefined) return;
@@ -102,16 +110,23 @@ export class DeviceRunner implements Runner<DeviceMemory> {
   }
 
   release(): void {
+    for (const { launches } of this.#runs) launches.release();
     for (const kernel of this.#kernels) this.#parts.kernels.release(kernel);
   }
 
   #launch(): void {
-    const { device, labels } = this.#parts;
     for (const { launches, check } of this.#runs) {
-      if (launches.length > 0) device.launch(launches);
-      // Every value was placed before.
-      if (check !== undefined) labels.run(check, this.#places[check.labels] as BufferPart);
+      launches.launch();
+      if (check === undefined) continue;
+      const host = this.#hostLabels.get(check.labels);
+      if (host !== undefined) checkHostLabels(check, host);
+      else this.#parts.labels.run(check, this.#places[check.labels] as BufferPart); // it is placed
     }
+  }
+
+  #placeLabels(id: ValueId, { host }: DeviceMemory, first: number): void {
+    if (host === undefined) this.#hostLabels.delete(id);
+    else this.#hostLabels.set(id, new Int32Array(host.buffer, host.byteOffset + first));
   }
 
   #isWritten(id: ValueId): boolean {
@@ -119,14 +134,20 @@ export class DeviceRunner implements Runner<DeviceMemory> {
   }
 
   #load(steps: readonly Step[]): void {
+    const { values } = this.#program;
+    // Temporaries stay where they are, parts move with their wholes, and scratch moves as one.
+    const movable = this.#places.slice(0, values.length + 1).filter((_, id) =>
+      values[id]?.role !== 'temporary' && values[id]?.part === undefined);
     let launches: KernelLaunch[] = [];
+    const endRun = (check: LabelStep | undefined): void => {
+      this.#runs.push({ launches: new GraphCache(this.#parts.device, launches, movable), check });
+      launches = [];
+    };
     for (const step of steps) {
-      if (step.kind === 'labels') {
-        this.#runs.push({ launches, check: step });
-        launches = [];
-      } else launches.push(this.#launchOf(step));
+      if (step.kind === 'labels') endRun(step);
+      else launches.push(this.#launchOf(step));
     }
-    this.#runs.push({ launches, check: undefined });
+    endRun(undefined);
   }
 
   #launchOf({ kernel, groups, values, uniforms }: KernelStep): KernelLaunch {

@@ -22,12 +22,20 @@ export interface DriverOptions {
 
 type Resolved = Required<Omit<DriverOptions, 'cache'>> & Pick<DriverOptions, 'cache'>;
 
-/** @throws GpuError GPU_OPTION_INVALID */
-export function resolveDriverOptions(backend: string, options: DriverOptions): Resolved {
-  const { driver, device = 0, cache, ...others } = options;
-  const [unknown] = Object.keys(others);
+/**
+ * @param own options that the backend has beside these, and resolves itself.
+ * @throws GpuError GPU_OPTION_INVALID
+ */
+export function resolveDriverOptions(
+  backend: string,
+  options: DriverOptions,
+  own: readonly string[] = [],
+): Resolved {
+  const { driver, device = 0, cache } = options;
+  const known = ['driver', 'device', 'cache', ...own];
+  const unknown = Object.keys(options).find((key) => !known.includes(key));
   if (unknown !== undefined) {
-    const message = `${backend} has no option ${unknown}; its options are driver, device, cache`;
+    const message = `${backend} has no option ${unknown}; its options are ${known.join(', ')}`;
     throw new GpuError('GPU_OPTION_INVALID', message);
   }
   return { driver, device, cache };

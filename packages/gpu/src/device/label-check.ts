@@ -1,9 +1,46 @@
+import type { Program } from '../contract.js';
 import type { BufferPart, Device, DeviceBuffer, LoadedKernel } from '../contract/device.js';
 import type { Kernel } from '../contract/kernel.js';
 import { GpuError } from '../errors.js';
 import type { Value } from '../kernel/builder.js';
 import { defineKernel } from '../kernel/define.js';
-import type { LabelStep } from '../lowering/step.js';
+import type { LabelStep, Step } from '../lowering/step.js';
+
+/**
+ * The same steps with the checks of labels that the program is given before all else, and no check
+ * twice: a value is written once (BACKEND-6). The launches of a training step then follow each
+ * other without a wait.
+ */
+export function hoistLabelChecks({ values }: Program, steps: readonly Step[]): readonly Step[] {
+  const checked = new Set<string>();
+  const [hoisted, others]: [Step[], Step[]] = [[], []];
+  for (const step of steps) {
+    if (step.kind !== 'labels') {
+      others.push(step);
+      continue;
+    }
+    const key = [step.labels, step.rows, step.count, step.ignored].join();
+    if (checked.has(key)) continue;
+    checked.add(key);
+    const role = values[step.labels]?.role;
+    (role === 'input' || role === 'parameter' ? hoisted : others).push(step);
+  }
+  return [...hoisted, ...others];
+}
+
+/** Of the first `rows` labels; no device is waited for. @throws GpuError GPU_LABEL_OUT_OF_RANGE */
+export function checkHostLabels(step: LabelStep, labels: Int32Array): void {
+  const { rows, count, ignored } = step;
+  for (let row = 0; row < rows; row += 1) {
+    const label = labels[row] as number; // the binding has room for them
+    if (label >>> 0 >= count && label !== ignored) throw outOfRange(step, label, row);
+  }
+}
+
+function outOfRange({ what, count }: LabelStep, label: number, row: number): GpuError {
+  const message = `${what}: label ${label} of row ${row} is outside [0, ${count})`;
+  return new GpuError('GPU_LABEL_OUT_OF_RANGE', message);
+}
 
 /** Finds labels out of range on the device, and waits for the answer. */
 export class LabelCheck {
@@ -16,7 +53,8 @@ export class LabelCheck {
   }
 
   /** @throws GpuError GPU_LABEL_OUT_OF_RANGE */
-  run({ rows, count, ignored, what }: LabelStep, labels: BufferPart): void {
+  run(step: LabelStep, labels: BufferPart): void {
+    const { rows, count, ignored } = step;
     const kernel = (this.#kernel ??= this.#device.load(findLabel()));
     const found = (this.#found ??= this.#device.allocate(4));
     this.#device.launch([{
@@ -33,8 +71,7 @@ export class LabelCheck {
     const bad = rows - rowsLeft;
     const label = new Int32Array(1);
     this.#device.read(labels.buffer, 4 * (labels.first + bad), new Uint8Array(label.buffer));
-    const message = `${what}: label ${label[0]} of row ${bad} is outside [0, ${count})`;
-    throw new GpuError('GPU_LABEL_OUT_OF_RANGE', message);
+    throw outOfRange(step, label[0] as number, bad);
   }
 }
 

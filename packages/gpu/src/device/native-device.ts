@@ -1,7 +1,7 @@
 import type { Cache } from '@ganglion/runtime/contract';
 import type {
-  Device, DeviceBuffer, DeviceFactory, DeviceLimits, KernelLaunch, LoadedKernel, NativeDevice,
-  NativeDriver,
+  Device, DeviceBuffer, DeviceFactory, DeviceLimits, Graph, KernelLaunch, LoadedKernel,
+  NativeDevice, NativeDriver, PeerCopy,
 } from '../contract/device.js';
 import type { Kernel } from '../contract/kernel.js';
 import type { GpuErrorCode } from '../errors.js';
@@ -9,7 +9,7 @@ import { GpuError } from '../errors.js';
 import { MAX_KERNEL_BUFFERS } from '../kernel/check.js';
 import { functionName } from '../kernel/c-text.js';
 import {
-  checkBufferSize, checkKernelLimits, checkLaunches, checkRange,
+  checkBufferSize, checkedGraph, checkKernelLimits, checkLaunches, checkRange,
 } from '../kernel/launch-check.js';
 import { cachedBuild } from './cached-build.js';
 import { buildCode } from './refused-code.js';
@@ -25,6 +25,10 @@ export interface NativeDeviceOptions {
   /** Makes the emitter for a device that was opened. */
   writerFor(native: NativeDevice): KernelWriter;
   readonly cache?: Cache | undefined;
+  /** Whether the driver has graphs, and they are to be used. */
+  readonly graphs?: boolean;
+  /** Devices that it must have access to; left out where the driver has no peer access. */
+  readonly peers?: readonly number[];
 }
 
 /** @throws GpuError GPU_KERNEL_INVALID, or GPU_KERNEL_REFUSED for what the device cannot do */
@@ -32,17 +36,40 @@ export type KernelWriter = (kernel: Kernel) => string | Uint32Array;
 
 export function nativeDevice(options: NativeDeviceOptions): DeviceFactory {
   return () => {
-    const { backend, driver, device } = options;
+    const { backend, driver, device, peers = [] } = options;
     const devices = driver.devices();
-    if (devices[device] === undefined) {
+    const missing = [device, ...peers].find((index) => devices[index] === undefined);
+    if (missing !== undefined) {
       const found = devices.map(({ name }) => name).join(', ');
       const message = devices.length === 0
         ? `this machine has no device for ${backend}, or no driver of it${failureOf(driver)}`
-        : `no ${backend} device ${device}, there are: ${found}`;
+        : `no ${backend} device ${missing}, there are: ${found}`;
       throw new GpuError('GPU_NOT_SUPPORTED', message);
     }
-    return new OpenDevice(options, translated(backend, () => driver.open(device)));
+    return new OpenDevice(options, translated(backend, () => openWithPeers(driver, device, peers)));
   };
+}
+
+/** Tries access to each peer, so that a machine which has none fails before any work is done. */
+function openWithPeers(
+  driver: NativeDriver,
+  device: number,
+  peers: readonly number[],
+): NativeDevice {
+  const native = driver.open(device);
+  let peer: NativeDevice | undefined;
+  try {
+    for (const index of peers) {
+      peer = driver.open(index);
+      native.enablePeer(peer);
+      peer.close();
+    }
+    return native;
+  } catch (error) {
+    peer?.close();
+    native.close();
+    throw error;
+  }
 }
 
 /** What a driver that lists no device says of itself, where that is more than the same. */
@@ -63,11 +90,15 @@ class OpenDevice implements Device {
   readonly info: Device['info'];
   readonly limits: DeviceLimits;
   readonly importMemory: Device['importMemory'];
+  readonly capture: Device['capture'];
+  readonly copyFromPeer: Device['copyFromPeer'];
   readonly #native: NativeDevice;
   readonly #write: KernelWriter;
   readonly #build: NativeDevice['build'];
   readonly #kernels = new Map<LoadedKernel, Loaded>();
   readonly #buffers = new Map<DeviceBuffer, { readonly sizeBytes: number }>();
+  /** Those to which access is enabled. */
+  readonly #peers = new WeakSet<Device>();
   #words = new Uint32Array(1_024);
   #reals = new Float32Array(this.#words.buffer);
 
@@ -78,6 +109,8 @@ class OpenDevice implements Device {
     this.limits = Object.freeze({ ...native.info, buffers });
     this.#native = native;
     if (native.info.sharesMemory) this.importMemory = (bytes) => this.#import(bytes);
+    if (options.graphs === true) this.capture = (launches) => this.#capture(launches);
+    if (options.peers !== undefined) this.copyFromPeer = (...given) => this.#copyFromPeer(...given);
     this.#build = options.cache === undefined
       ? (...code) => native.build(...code)
       : cachedBuild(native, options.cache);
@@ -127,10 +160,7 @@ class OpenDevice implements Device {
   }
 
   launch(launches: readonly KernelLaunch[]): void {
-    const tables = { limits: this.limits, kernels: this.#kernels, buffers: this.#buffers };
-    checkLaunches(launches, tables);
-    let length = 0;
-    for (const launch of launches) length = this.#encode(launch, length);
+    const length = this.#encodeAll(launches);
     this.#call(() => this.#native.run(this.#words, length));
   }
 
@@ -148,6 +178,47 @@ class OpenDevice implements Device {
     const buffer = this.#call(() => this.#native.importMemory(bytes));
     this.#buffers.set(buffer, { sizeBytes: bytes.length });
     return buffer;
+  }
+
+  #capture(launches: readonly KernelLaunch[]): Graph {
+    const length = this.#encodeAll(launches);
+    const graph = this.#call(() => this.#native.capture(this.#words, length));
+    return checkedGraph({
+      launch: () => this.#replay(graph),
+      release: () => this.#call(() => this.#native.releaseGraph(graph)),
+    });
+  }
+
+  #replay(graph: number): void {
+    try {
+      this.#call(() => this.#native.replay(graph));
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      const message = `a graph uses what has ended: ${error.message}`;
+      throw new GpuError('GPU_LAUNCH_INVALID', message, { cause: error });
+    }
+  }
+
+  #copyFromPeer(peer: Device, copy: PeerCopy): void {
+    if (!(peer instanceof OpenDevice)) {
+      const { name, driver } = this.info;
+      const message = `${name}, ${driver}: ${peer.info.name} is no peer: copy through the host`;
+      throw new GpuError('GPU_NOT_SUPPORTED', message);
+    }
+    checkRange(peer.#sizeOf(copy.source), copy.sourceOffsetBytes, copy.sizeBytes);
+    checkRange(this.#sizeOf(copy.target), copy.targetOffsetBytes, copy.sizeBytes);
+    if (!this.#peers.has(peer)) this.#call(() => this.#native.enablePeer(peer.#native));
+    this.#peers.add(peer);
+    this.#call(() => this.#native.copyFromPeer(peer.#native, copy));
+  }
+
+  /** Checks launches and writes their words; returns how many those are. */
+  #encodeAll(launches: readonly KernelLaunch[]): number {
+    const tables = { limits: this.limits, kernels: this.#kernels, buffers: this.#buffers };
+    checkLaunches(launches, tables);
+    let length = 0;
+    for (const launch of launches) length = this.#encode(launch, length);
+    return length;
   }
 
   /** Writes a launch from word `at` on, and returns where the next begins. */
@@ -193,6 +264,7 @@ class OpenDevice implements Device {
 const CODES: Readonly<Record<string, GpuErrorCode>> = Object.freeze({
   DEVICE_OUT_OF_MEMORY: 'GPU_OUT_OF_MEMORY',
   DEVICE_CODE_REFUSED: 'GPU_KERNEL_REFUSED',
+  DEVICE_NOT_SUPPORTED: 'GPU_NOT_SUPPORTED',
   DEVICE_LOST: 'GPU_DEVICE_LOST',
   DEVICE_FAILED: 'GPU_DEVICE_FAILED',
   NATIVE_DEVICE_CLOSED: 'GPU_STALE_SLOT',

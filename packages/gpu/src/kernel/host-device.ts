@@ -1,10 +1,10 @@
 import type {
-  BufferPart, Device, DeviceBuffer, DeviceLimits, KernelLaunch, LoadedKernel,
+  BufferPart, Device, DeviceBuffer, DeviceLimits, Graph, KernelLaunch, LoadedKernel,
 } from '../contract/device.js';
 import type { Kernel } from '../contract/kernel.js';
 import { GpuError } from '../errors.js';
 import { MAX_KERNEL_BUFFERS } from './check.js';
-import { checkBufferSize, checkLaunches, checkRange } from './launch-check.js';
+import { checkBufferSize, checkedGraph, checkLaunches, checkRange } from './launch-check.js';
 
 /**
  * A device that is this process: buffers are its memory, and launches have run when they return.
@@ -126,6 +126,14 @@ export class HostDevice implements Device {
         ({ bytes: this.#buffer(buffer).bytes, first, length }));
       this.#kernels.get(kernel)?.run({ groups, uniforms, buffers: bound }); // checked
     }
+  }
+
+  /** It saves nothing here, and says what a graph is. */
+  capture(launches: readonly KernelLaunch[]): Graph {
+    const tables = { limits: this.limits, kernels: this.#kernels, buffers: this.#buffers };
+    checkLaunches(launches, tables);
+    const captured = structuredClone(launches);
+    return checkedGraph({ launch: () => this.launch(captured), release: () => {} });
   }
 
   synchronize(): void {

@@ -1,5 +1,5 @@
 import type {
-  DeviceBuffer, DeviceLimits, KernelLaunch, LoadedKernel,
+  DeviceBuffer, DeviceLimits, Graph, KernelLaunch, LoadedKernel,
 } from '../contract/device.js';
 import type { Kernel } from '../contract/kernel.js';
 import { GpuError } from '../errors.js';
@@ -68,6 +68,25 @@ export function checkLaunches(launches: readonly KernelLaunch[], device: DeviceT
     const name = loaded === undefined ? '' : ` of kernel ${loaded.kernel.name}`;
     throw new GpuError('GPU_LAUNCH_INVALID', `launch ${at}${name}: ${fault}`);
   });
+}
+
+/** The same graph, which refuses all use after its release. */
+export function checkedGraph(graph: Graph): Graph {
+  let isReleased = false;
+  const check = (): void => {
+    if (isReleased) throw new GpuError('GPU_STALE_SLOT', 'the graph was released');
+  };
+  return {
+    launch: () => {
+      check();
+      graph.launch();
+    },
+    release: () => {
+      check();
+      isReleased = true;
+      graph.release();
+    },
+  };
 }
 
 function faultOf(

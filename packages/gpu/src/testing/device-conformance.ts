@@ -2,6 +2,7 @@ import type { Device } from '../contract/device.js';
 import { clusterCases } from './device/cluster-cases.js';
 import { controlCases } from './device/control-cases.js';
 import { functionCases } from './device/function-cases.js';
+import { graphCases } from './device/graph-cases.js';
 import { halfCases } from './device/half-cases.js';
 import { launchCases } from './device/launch-cases.js';
 import { memoryCases } from './device/memory-cases.js';
@@ -13,6 +14,7 @@ import type { ConformanceCase } from './subject.js';
 export const deviceConformance: readonly ConformanceCase<Device>[] = Object.freeze([
   ...refusalCases,
   ...launchCases,
+  ...graphCases,
   ...controlCases,
   ...memoryCases,
   ...operatorCases,

@@ -7,7 +7,7 @@ import { assertSame, deviceCase } from './trial.js';
 /** What launches see and leave: order, parts of buffers, uniforms, places. */
 
 /** x = 3 · x + by, for each of 64 elements. */
-const step: Kernel = defineKernel({
+export const step: Kernel = defineKernel({
   name: 'step',
   workgroup: [16],
   buffers: { x: { type: 'u32', access: 'readWrite' } },

@@ -118,5 +118,6 @@ else()
   # Not part of the package.
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/core/testing AND CMAKE_SYSTEM_NAME STREQUAL Linux)
     include(core/testing/cuda/fakes.cmake)
+    include(core/testing/cuda/coverage.cmake)
   endif()
 endif()

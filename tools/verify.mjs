@@ -58,7 +58,7 @@ async function runTests(counts) {
 }
 
 /** Resolves to the line that names the step when it failed. */
-async function runStep({ name, command, fix, skip, limitMs = STEP_LIMIT_MS }, counts) {
+async function runStep({ name, command, fix, skip, echo, limitMs = STEP_LIMIT_MS }, counts) {
   const reason = skip?.();
   if (reason !== undefined) {
     counts.skipped++;
@@ -66,7 +66,7 @@ async function runStep({ name, command, fix, skip, limitMs = STEP_LIMIT_MS }, co
     return [];
   }
   const started = Date.now();
-  const { status, output } = await capture(command, { limitMs });
+  const { status, output } = await capture(command, { limitMs, echo });
   const time = seconds(Date.now() - started);
   counts[status === 0 ? 'passed' : 'failed']++;
   if (status === 0) {
@@ -74,7 +74,7 @@ async function runStep({ name, command, fix, skip, limitMs = STEP_LIMIT_MS }, co
     return [];
   }
   const line = `FAILED   ${name}  ${time} (status ${status}): ${fix}`;
-  say(`${output.trimEnd()}\n${line}`);
+  say(echo ? line : `${output.trimEnd()}\n${line}`);
   return [line];
 }
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import type { DeviceDriver, OpenDevice } from './device.js';
 import { driverIn, fakeFolder, withFakes } from './fixtures/fake-cuda.js';
 
@@ -17,6 +17,19 @@ const NO_MEMORY =
 
 const bytesOf = (words: Uint32Array): Uint8Array => new Uint8Array(words.buffer);
 
+function bufferOf(device: OpenDevice, ...words: number[]): number {
+  const buffer = device.allocate(4 * words.length);
+  device.write(buffer, 0, bytesOf(Uint32Array.from(words)));
+  return buffer;
+}
+
+/** The first four. */
+function wordsOf(device: OpenDevice, buffer: number): number[] {
+  const words = new Uint32Array(4);
+  device.read(buffer, 0, bytesOf(words));
+  return Array.from(words);
+}
+
 /** `scaled` on a device of its own. */
 function scaledBy(driver: DeviceDriver): number[] {
   const device = driver.open(0);
@@ -30,14 +43,12 @@ function scaledBy(driver: DeviceDriver): number[] {
 /** 1, 2, 3, 4, times 5. */
 function scaled(device: OpenDevice): number[] {
   const kernel = device.build(SCALE, 'scale', SHAPE);
-  const data = device.allocate(16);
-  device.write(data, 0, bytesOf(Uint32Array.of(1, 2, 3, 4)));
+  const data = bufferOf(device, 1, 2, 3, 4);
   device.run(Uint32Array.of(kernel, 1, 1, 1, data, 0, 5), 7);
-  const words = new Uint32Array(4);
-  device.read(data, 0, bytesOf(words));
+  const words = wordsOf(device, data);
   device.release(kernel);
   device.free(data);
-  return Array.from(words);
+  return words;
 }
 
 describe.each([
@@ -187,6 +198,86 @@ describe.each([
     const next = open();
     expect(scaled(next)).toEqual([5, 10, 15, 20]);
     next.close();
+  });
+
+  test.each([
+    ['beginCapture', 'beginning a capture'], ['launch@2', 'launching a kernel'],
+    ['endCapture', 'ending a capture'], ['instantiateGraph', 'instantiating a graph'],
+    ['launchGraph', 'launching a graph'],
+  ])('GRAPH-1: where %s fails nothing has run, and the next graph does', (call, doing) => {
+    const device = open();
+    const data = bufferOf(device, 1, 2, 3, 4);
+    const launch = [device.build(SCALE, 'scale', SHAPE), 1, 1, 1, data, 0, 2];
+    const replay = (): void =>
+      device.replay(device.capture(Uint32Array.of(...launch, ...launch), 14));
+    expect(() => withFakes(`${call}=2`, replay)).toThrow(`${name}: ${doing}: ${NO_MEMORY}`);
+    replay();
+    expect(wordsOf(device, data)).toEqual([4, 8, 12, 16]);
+    replay(); // and closing waits for it
+    device.close();
+  });
+
+  function openBoth(): readonly [OpenDevice, OpenDevice] {
+    const devices = [open(), driverIn(platform, folder).open(1)] as const;
+    onTestFinished(() => devices.forEach((device) => device.close()));
+    return devices;
+  }
+
+  test.each([
+    ['pools=1', 'source'], ['pools=1', 'target'], ['pools=0', 'source'],
+  ])('with %s a peer copy is in the order of both devices; the %s runs first', (words, first) => {
+    withFakes(words, () => {
+      const [device, peer] = openBoth();
+      const [target, source] = [bufferOf(device, 0, 0, 0, 0), bufferOf(peer, 1, 2, 3, 4)];
+      const copy = { source, sourceOffsetBytes: 8, target, targetOffsetBytes: 4, sizeBytes: 8 };
+      device.enablePeer(peer);
+      device.enablePeer(peer);
+      device.copyFromPeer(peer, copy);
+      peer.write(source, 0, new Uint8Array(16));
+      (first === 'source' ? peer : device).synchronize();
+      expect(wordsOf(device, target)).toEqual([0, 3, 4, 0]);
+      expect(() => device.copyFromPeer(peer, { ...copy, sizeBytes: 12 })).toThrow(RangeError);
+      expect(() => device.copyFromPeer(device, copy)).toThrow(RangeError);
+      expect(() => device.copyFromPeer({ ...peer }, copy)).toThrow(TypeError);
+    });
+  });
+
+  test.each([
+    ['linked=0', 'no access to each other .217.: copy through the host'],
+    ['enablePeer=711', 'as many peers as it can have .711.: copy through the host'],
+    ['architecture1=80', 'of two kinds, .* and .*: choose devices of one kind'],
+  ])('with %s there is no peer access, and both devices go on', (words, cause) => {
+    withFakes(words, () => {
+      const [device, peer] = openBoth();
+      expect(() => device.enablePeer(peer)).toThrow(expect.objectContaining({
+        code: 'DEVICE_NOT_SUPPORTED',
+        message: expect.stringMatching(`^${name}: enabling access to fake GPU 1, .*${cause}`),
+      }));
+      for (const one of [device, peer]) {
+        expect(wordsOf(one, bufferOf(one, 1, 2, 3, 4))).toEqual([1, 2, 3, 4]);
+      }
+    });
+  });
+
+  test('a device of the other platform is no peer', () => {
+    const other = platform === 'cuda' ? 'rocm' : 'cuda';
+    const [device, peer] = [open(), driverIn(other, fakeFolder(other) ?? '').open(1)];
+    expect(() => device.enablePeer(peer)).toThrow(`${name}: its peer is a device of another`);
+    device.close();
+    peer.close();
+  });
+
+  test('a driver before the oldest version lists no device, and says which is needed', () => {
+    const [oldest, found, needed] = platform === 'cuda'
+      ? [11_040, 'CUDA 11.3', 'CUDA 11.4'] : [50_200_000, 'HIP 5.1', 'HIP 5.2'];
+    const driver = driverIn(platform, folder);
+    withFakes(`version=${oldest - 1}`, () => {
+      expect(driver.devices()).toEqual([]);
+      expect(() => driver.open(0)).toThrow(expect.objectContaining({
+        code: 'DEVICE_NOT_SUPPORTED',
+        message: `fake GPU 0, ${found}: the driver is too old: install one for ${needed} or later`,
+      }));
+    });
   });
 
   test('a machine without a device has none, and neither has one whose driver is too old', () => {

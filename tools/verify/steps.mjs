@@ -1,6 +1,8 @@
 /** The steps of `npm run verify` after `npm test`. Each is one command that must end with 0. */
 import { npmCommand, root } from '../bootstrap/paths.mjs';
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 
 const node = (...args) => [process.execPath, ...args];
 const tool = (name, ...args) => node(`node_modules/.bin/${name}`, ...args);
@@ -38,9 +40,19 @@ const GENERATED = [
   },
 ];
 
+const COVERAGE = {
+  name: 'coverage of the CUDA and HIP driver',
+  command: node('tools/verify/coverage.mjs'),
+  fix: 'test the lines that are named above, in native/src/cuda.test.ts',
+  skip: () => (runs('gcov') && existsSync(join(root, 'native/build/fakes'))
+    ? undefined
+    : 'build the addon on Linux, with g++'),
+  echo: true,
+};
+
 /**
  * `fix` says what to do when the step fails; `skip` gives a reason when this machine cannot run
- * it. `limitMs` ends a step that hangs.
+ * it. `limitMs` ends a step that hangs. With `echo` its output is shown also when it passes.
  */
 export const steps = (published) => [
   { name: 'types', command: tool('tsc', '-b'), fix: 'correct the types' },
@@ -102,6 +114,7 @@ export const steps = (published) => [
     fix: 'ACTORS-W4: a message came twice, out of order, or never',
     limitMs: 300_000,
   },
+  COVERAGE,
   {
     name: 'native core with sanitizers',
     command: [...npmCommand(), 'run', '--silent', 'test:core', '-w', 'native'],

@@ -3,10 +3,11 @@ import type { GpuErrorCode, Program } from '@ganglion/gpu/contract';
 import type { DeviceFailure } from '@ganglion/gpu/testing';
 import { createHostArena } from '@ganglion/memory';
 import type { Block } from '@ganglion/memory';
-import { describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { ActorRef } from '../contract/ref.js';
 import { BufferOwner } from '../fixtures/buffer-owner.js';
 import { failWith } from '../fixtures/failing-device.js';
+import { fakeGpus } from '../fixtures/fake-gpu.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedSystem } from '../testing/stepped.js';
 import type { SteppedSystem } from '../testing/stepped.js';
@@ -354,5 +355,100 @@ describe('deviceSupervisor', () => {
     expect(device('sound', { maxRestarts: 3, backoff: 'none' }))
       .toMatchObject({ maxRestarts: 3, backoff: 'none' });
     expect(() => device('sound', { memory: [] })).toThrow('kernel-0 has no memory');
+  });
+});
+
+/** Two launches, so that it becomes a graph. */
+const QUADRUPLE: Program = {
+  values: [...DOUBLE.values, { shape: [4], dtype: 'f32', role: 'temporary' }],
+  ops: DOUBLE.ops.flatMap((op) => [{ ...op, outs: [2] }, { ...op, inputs: [2] }]),
+};
+
+/** Tells the fakes of CUDA and ROCm how to behave. */
+const fake = (words: string): unknown => vi.stubEnv('GANGLION_FAKE_CUDA', words);
+
+async function superviseFake({ system, run }: Bench, name: string): Promise<Kernel> {
+  const module = new URL('../fixtures/fake-gpu.ts', import.meta.url).href;
+  const spec = device('sound', { backend: { module, name: 'fakeGpus' }, device: name });
+  const children = [child('fake', spec, { restart: 'temporary' })];
+  const tree = await run(system.supervise('Fake', supervisor({ children })));
+  return tree.ref('fake/kernel-0', KernelActor);
+}
+
+/** Loads QUADRUPLE and runs it three times: launched, captured, replayed. */
+async function quadrupled(bench: Bench, kernel: Kernel): Promise<readonly number[]> {
+  const { run } = bench;
+  const x = await bufferOf(bench, kernel, [1, 2, 3, 4]);
+  const y = await bufferOf(bench, kernel, [0, 0, 0, 0]);
+  resultOf(await run(kernel.ask.load({ id: 0, program: QUADRUPLE, bindings: [] })));
+  for (let step = 0; step < 3; step += 1) {
+    resultOf(await run(kernel.ask.launch({ program: 0, buffers: [x, y, null] })));
+  }
+  resultOf(await run(kernel.ask.read({ buffer: y, block: block(0, 16) })));
+  return [...floats.subarray(0, 4)];
+}
+
+/** Device, version of the driver, cause and remedy. */
+const naming = (cause: string, remedy: string): unknown =>
+  expect.stringMatching(`fake GPU 0, (CUDA|HIP) \\d+\\.\\d+: .*${cause}.*: ${remedy}`);
+
+describe.each(['cuda', 'rocm'])('deviceSupervisor on a fake of %s', (name) => {
+  beforeEach(({ skip }) => skip(fakeGpus === undefined, 'no fakes: build the addon on Linux'));
+  afterEach(() => vi.unstubAllEnvs());
+
+  it.each([
+    ['version=11020', 'the driver is too old', 'install one for'],
+    ['architecture1=80', 'the devices are of two kinds', 'choose devices of one kind'],
+    ['linked=0', 'no access to each other', 'copy through the host'],
+  ])('LOSS-5: does not start with %s, and auto takes the CPU', async (words, cause, remedy) => {
+    const bench = await setUp();
+    fake(words);
+    await expect(superviseFake(bench, name))
+      .rejects.toMatchObject({ code: 'ACTORS_START_FAILED', message: naming(cause, remedy) });
+    const kernel = await superviseFake(bench, 'auto');
+    expect(await bench.run(kernel.ask.info())).toMatchObject({ backend: 'cpu' });
+  });
+
+  it.each([
+    ['load=222', 'GPU_KERNEL_REFUSED', 'older than the compiler', 'install a newer driver'],
+    ['allocate=2', 'GPU_OUT_OF_MEMORY', 'allocating: out of memory', 'use a smaller batch'],
+    ['launch@2=2', 'GPU_OUT_OF_MEMORY', 'a kernel: out of memory', 'use a smaller batch'],
+    ['instantiateGraph=2', 'GPU_OUT_OF_MEMORY', 'a graph: out of memory', 'use a smaller batch'],
+  ])('LOSS-1: answers %s with %s, and keeps the context', async (words, code, cause, remedy) => {
+    const bench = await setUp();
+    const kernel = await superviseFake(bench, name);
+    fake(words);
+    await expect(quadrupled(bench, kernel))
+      .rejects.toMatchObject({ code, message: naming(cause, remedy) });
+    fake('');
+    expect(await quadrupled(bench, kernel)).toEqual([4, 8, 12, 16]);
+    expect([kernel.incarnation, bench.system.events]).toEqual([1, []]);
+  });
+
+  it.each([
+    ['launch@4=700', 'GPU_DEVICE_FAILED', 'memory that is not there', 'open the device again'],
+    ['synchronize@3=719', 'GPU_DEVICE_FAILED', 'a kernel failed', 'open the device again'],
+    ['launchGraph=214', 'GPU_DEVICE_LOST', 'could not be corrected', 'reset the device'],
+  ])('LOSS-2: answers %s with %s, and makes a new context', async (words, code, cause, remedy) => {
+    const bench = await setUp();
+    const kernel = await superviseFake(bench, name);
+    fake(words);
+    const message = naming(cause, remedy);
+    await expect(quadrupled(bench, kernel)).rejects.toMatchObject({ code, message });
+    fake('');
+    await bench.restarted(kernel, 2);
+    expect(bench.system.events).toMatchObject([{ kind: 'restart', text: message }]);
+    expect(await quadrupled(bench, kernel)).toEqual([4, 8, 12, 16]);
+  });
+
+  it('LOSS-5: gives up where a sticky error stays with the process; others go on', async () => {
+    const bench = await setUp();
+    const kernel = await superviseFake(bench, name);
+    fake('launchGraph=700 open=700');
+    await expect(quadrupled(bench, kernel)).rejects.toMatchObject({ code: 'GPU_DEVICE_FAILED' });
+    while (kernel.alive) await bench.pass();
+    const text = naming('opening the device', 'open the device again, in a new process');
+    expect(bench.system.events).toContainEqual(expect.objectContaining({ text }));
+    expect(await quadrupled(bench, bench.other)).toEqual([4, 8, 12, 16]);
   });
 });

@@ -5,10 +5,11 @@ import type { Backend, BackendFactory } from '../contract.js';
 import type { NativeDriver } from '../contract/device.js';
 import { cpu } from '../cpu/cpu.js';
 import { fakeDriver } from '../fixtures/native-driver.js';
+import { cpuDevice } from '../kernel/cpu-device.js';
 import { backends } from '../selection.js';
 import { createTape } from '../tape.js';
 import type { DriverOptions } from './driver-options.js';
-import { cuda, rocm } from './cuda.js';
+import { cuda, cudaDevice, rocm, rocmDevice } from './cuda.js';
 
 /** What programs see of CUDA and ROCm beyond the kits, on fakes that fail when they are told to. */
 
@@ -87,8 +88,29 @@ describe.each<readonly ['cuda' | 'rocm', Make, NativeDriver | string]>([
     }));
   });
 
+  it('copies from a peer, and refuses what is none and bytes that are not there', () => {
+    const open = name === 'cuda' ? cudaDevice : rocmDevice;
+    const [device, peer] = [open({ driver })(), open({ driver, device: 1, peers: [0] })()];
+    const [target, source] = [device.allocate(4), peer.allocate(8)];
+    const copy = { source, sourceOffsetBytes: 4, target, targetOffsetBytes: 0, sizeBytes: 4 };
+    peer.write(source, 4, Uint8Array.of(1, 2, 3, 4));
+    device.copyFromPeer?.(peer, copy);
+    const bytes = new Uint8Array(4);
+    device.read(target, 0, bytes);
+    expect([...bytes]).toEqual([1, 2, 3, 4]);
+    for (const [code, call] of [
+      ['GPU_NOT_SUPPORTED', () => device.copyFromPeer?.(cpuDevice()(), copy)],
+      ['GPU_NOT_SUPPORTED', open({ driver, peers: [2] })],
+      ['GPU_SHAPE_MISMATCH', () => device.copyFromPeer?.(peer, { ...copy, sourceOffsetBytes: 5 })],
+      ['GPU_STALE_SLOT', () => device.copyFromPeer?.(peer, { ...copy, target: 99 })],
+    ] as const) expect(call).toThrow(expect.objectContaining({ code }));
+    device.close();
+    peer.close();
+  });
+
   it('refuses an option that it has not', () => {
-    const message = `${name} has no option queue; its options are driver, device, cache`;
+    const message = `${name} has no option queue; its options are driver, device, cache, ` +
+      'graphs, peers';
     expect(() => make({ driver, queue: 1 } as DriverOptions)).toThrow(message);
   });
 });

@@ -1,7 +1,8 @@
 /**
  * Suite dispatch: what calls cost. `matmul` selects a device by name for every product; `direct`
  * calls the function of a backend that no set holds. `step` is a small network's step in one call,
- * and `time_apart` the same with a call for each operation.
+ * and `time_apart` the same with a call for each operation. `launch-cuda` and `launch-rocm` are
+ * what it costs the host to start a training step on a GPU, with graphs and without.
  */
 import { fileURLToPath } from 'node:url';
 import type { BenchCase, Contestant, Metric, Suite } from '../../harness/bench-case.js';
@@ -13,6 +14,8 @@ const LIMIT_MS = 60_000;
 const NS_PER_SECOND = 1e9;
 const STEPS = 20_000;
 const SMALL_STEPS = 200;
+const LAUNCHES = 200;
+const SMALL_LAUNCHES = 4;
 
 const time: Metric = {
   name: 'time',
@@ -25,13 +28,13 @@ const time: Metric = {
 function contestant(
   subject: string,
   metric: string,
-  [file, way]: readonly [file: string, way: string],
+  [file, ...way]: readonly [file: string, ...way: string[]],
   amount: number,
 ): Contestant {
   const start: Contestant['start'] = () => startLineChild({
     name: subject,
     command: process.execPath,
-    args: [fileURLToPath(new URL(file, import.meta.url)), way, String(amount)],
+    args: [fileURLToPath(new URL(file, import.meta.url)), ...way, String(amount)],
     limitMs: LIMIT_MS,
   });
   return { subject, metrics: [{ ...time, name: metric }], start };
@@ -68,4 +71,23 @@ const step: BenchCase = {
   },
 };
 
-export const dispatch: Suite = { name: 'dispatch', cases: [matmul, step], notSupported: {} };
+/** `fake` is the fake of CUDA that tests use: it shows our side of the cost, and no driver's. */
+const launches = ['cuda', 'rocm', 'fake'].map((device): BenchCase => ({
+  suite: 'dispatch',
+  name: `launch-${device}`,
+  samples: 9,
+  peers: [],
+  plan(size) {
+    const intended = size === 'small' ? SMALL_LAUNCHES : LAUNCHES;
+    const child = './launch-child.js';
+    const contestants = [
+      contestant('ganglion', 'time', [child, device, 'graphs'], intended),
+      contestant('ganglion', 'time_no_graphs', [child, device, 'kernels'], intended),
+    ];
+    return { intended, work: 'steps', contestants };
+  },
+}));
+
+export const dispatch: Suite = {
+  name: 'dispatch', cases: [matmul, step, ...launches], notSupported: {},
+};

@@ -46,6 +46,12 @@ function end(words: Int32Array, actor: Actor): void {
   relationsOf(words, actor).exits.ended(actor, KILLED);
 }
 
+function endTwice(words: Int32Array): void {
+  end(words, TARGET);
+  relationsOf(words, NEXT).reopen(indexOfId(NEXT.low));
+  end(words, NEXT);
+}
+
 /** The steps of NewsTurns; notes the incarnation of each exit, which is 0 for `noActor`. */
 function hear(words: Int32Array, note: (incarnation: number) => void): void {
   const relations = relationsOf(words, WATCHER);
@@ -94,11 +100,6 @@ describe.each([['link', true], ['monitor', false]])('a %s', (_, isLink) => {
   });
 
   it('RELATIONS-4: has them once if the next actor of that index ends as well', () => {
-    const endTwice = (words: Int32Array): void => {
-      end(words, TARGET);
-      relationsOf(words, NEXT).reopen(indexOfId(NEXT.low));
-      end(words, NEXT);
-    };
     expect(heardIn([watch, endTwice])).toEqual(['0', '1']);
   });
 });

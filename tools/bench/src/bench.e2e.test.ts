@@ -84,30 +84,26 @@ const CASES: readonly Case[] = [
   ['train', 'chargpt-2w', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
 ];
 
-function expectCompleted([suite, name, metrics, check]: Case): void {
-  const { status, out, err } = bench(
-    suite, '--case', name, '--size', 'small', '--peer', 'none', '--samples', '2', '--json',
-  );
-  expect([status, err]).toEqual([0, '']);
-  const lines = jsonLines(out);
-  expect(lines.map((line) => line.metric)).toEqual(metrics);
-  for (const line of lines) {
-    expect(line).toMatchObject({ suite, case: name, subject: 'ganglion', samples: 2 });
-    expect(line.completed).toBe(line.intended);
-    // Two thousand actors are less than what else changes in a process's resident memory.
-    expect(line.metric === 'bytes_per_actor' || line.min > 0).toBe(true);
-    expect(line.value).toBeGreaterThanOrEqual(line.min);
-    expect(line.max).toBeGreaterThanOrEqual(line.value);
-    expect(line.check).toMatch(check);
-  }
-}
-
-for (const [at, each] of CASES.entries()) {
-  const [suite, name] = each;
+for (const [at, [suite, name, metrics, check]] of CASES.entries()) {
   // `npm test` has the first case of each suite.
   const tags = CASES[at - 1]?.[0] === suite ? ['long'] : [];
-  test(`${suite}/${name} completes its work and prints JSON lines only`, { tags }, () =>
-    expectCompleted(each));
+  test(`${suite}/${name} completes its work and prints JSON lines only`, { tags }, () => {
+    const { status, out, err } = bench(
+      suite, '--case', name, '--size', 'small', '--peer', 'none', '--samples', '2', '--json',
+    );
+    expect([status, err]).toEqual([0, '']);
+    const lines = jsonLines(out);
+    expect(lines.map((line) => line.metric)).toEqual(metrics);
+    for (const line of lines) {
+      expect(line).toMatchObject({ suite, case: name, subject: 'ganglion', samples: 2 });
+      expect(line.completed).toBe(line.intended);
+      // Two thousand actors are less than what else changes in a process's resident memory.
+      expect(line.metric === 'bytes_per_actor' || line.min > 0).toBe(true);
+      expect(line.value).toBeGreaterThanOrEqual(line.min);
+      expect(line.max).toBeGreaterThanOrEqual(line.value);
+      expect(line.check).toMatch(check);
+    }
+  });
 }
 
 test.each([

@@ -78,7 +78,10 @@ add_library(core STATIC
   core/cuda/platform.cc
   core/cuda/status.cc
   core/cuda/stream.cc
+  core/device/channels.cc
   core/device/device.cc
+  core/nccl/api.cc
+  core/nccl/channel.cc
   core/opencl/api.cc
   core/opencl/context.cc
   core/opencl/driver.cc

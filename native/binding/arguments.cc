@@ -40,6 +40,9 @@ void throwFailure(napi_env env, const Failure& failure) {
     case Reason::failed:
       napi_throw_error(env, kDeviceFailed, text);
       break;
+    case Reason::groupFailed:
+      napi_throw_error(env, kDeviceGroupFailed, text);
+      break;
   }
 }
 

@@ -145,16 +145,19 @@ napi_value build(const Arguments& arguments) {
                                         : device.build(code, name, shape));
 }
 
-napi_value binaryOf(const Arguments& arguments) {
-  const std::string binary = deviceOf(arguments).binaryOf(arguments.whole(0));
+napi_value bytesOf(const Arguments& arguments, const std::string& binary) {
   void* bytes = nullptr;
   napi_value buffer = nullptr, result = nullptr;
   const napi_status status =
       napi_create_arraybuffer(arguments.env, binary.size(), &bytes, &buffer);
-  if (status != napi_ok) throw Failure(Reason::outOfMemory, "no memory for a kernel's binary");
+  if (status != napi_ok) throw Failure(Reason::outOfMemory, "no memory for a result");
   if (!binary.empty()) std::memcpy(bytes, binary.data(), binary.size());
   napi_create_typedarray(arguments.env, napi_uint8_array, binary.size(), buffer, 0, &result);
   return result;
+}
+
+napi_value binaryOf(const Arguments& arguments) {
+  return bytesOf(arguments, deviceOf(arguments).binaryOf(arguments.whole(0)));
 }
 
 napi_value release(const Arguments& arguments) {
@@ -219,6 +222,44 @@ napi_value synchronize(const Arguments& arguments) {
   return nullptr;
 }
 
+napi_value createGroup(const Arguments& arguments) {
+  return bytesOf(arguments, deviceOf(arguments).channels().createGroup());
+}
+
+napi_value connect(const Arguments& arguments) {
+  const Elements group = arguments.elements(0, napi_uint8_array);
+  const char* const bytes = static_cast<const char*>(group.at);
+  const device::Membership membership{
+      std::string(bytes, bytes + group.count), arguments.whole(1), arguments.whole(2)};
+  return number(arguments.env, deviceOf(arguments).channels().connect(membership));
+}
+
+napi_value exchange(const Arguments& arguments) {
+  const auto words = [&](size_t index) {
+    const Elements elements = arguments.elements(index, napi_uint32_array);
+    return device::Channels::Words(static_cast<const uint32_t*>(elements.at), elements.count);
+  };
+  deviceOf(arguments).channels().exchange(arguments.whole(0), words(1), words(2));
+  return nullptr;
+}
+
+napi_value sum(const Arguments& arguments) {
+  deviceOf(arguments).channels().sum(arguments.whole(0), arguments.whole(1), arguments.whole(2),
+                                     arguments.whole(3));
+  return nullptr;
+}
+
+napi_value poll(const Arguments& arguments) {
+  napi_value isDone = nullptr;
+  napi_get_boolean(arguments.env, deviceOf(arguments).channels().poll(arguments.whole(0)), &isDone);
+  return isDone;
+}
+
+napi_value disconnect(const Arguments& arguments) {
+  deviceOf(arguments).channels().disconnect(arguments.whole(0));
+  return nullptr;
+}
+
 napi_value close(const Arguments& arguments) {
   holderOf(arguments).close();
   return nullptr;
@@ -279,6 +320,12 @@ napi_value objectOf(napi_env env, std::unique_ptr<Device> device) {
       method("enablePeer", guarded<enablePeer, 1>),
       method("copyFromPeer", guarded<copyFromPeer, 2>),
       method("synchronize", guarded<synchronize, 0>),
+      method("createGroup", guarded<createGroup, 0>),
+      method("connect", guarded<connect, 3>),
+      method("exchange", guarded<exchange, 3>),
+      method("sum", guarded<sum, 4>),
+      method("poll", guarded<poll, 1>),
+      method("disconnect", guarded<disconnect, 1>),
       method("close", guarded<close, 0>),
   };
   napi_value result = nullptr;

@@ -35,6 +35,7 @@ inline constexpr char kDeviceClosed[] = "NATIVE_DEVICE_CLOSED";
 inline constexpr char kDeviceCodeRefused[] = "DEVICE_CODE_REFUSED";
 inline constexpr char kDeviceFailed[] = "DEVICE_FAILED";
 inline constexpr char kDeviceNotSupported[] = "DEVICE_NOT_SUPPORTED";
+inline constexpr char kDeviceGroupFailed[] = "DEVICE_GROUP_FAILED";
 inline constexpr char kDeviceLost[] = "DEVICE_LOST";
 inline constexpr char kDeviceOutOfMemory[] = "DEVICE_OUT_OF_MEMORY";
 inline constexpr char kInterrupted[] = "NATIVE_INTERRUPTED";

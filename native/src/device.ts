@@ -45,8 +45,25 @@ interface PeerCopy {
   readonly sizeBytes: number;
 }
 
+/**
+ * A CUDA device as a rank of groups, through NCCL. Other devices, and one without NCCL, throw
+ * DEVICE_NOT_SUPPORTED; a group that has failed DEVICE_GROUP_FAILED.
+ */
+export interface DeviceChannels {
+  createGroup(): Uint8Array;
+  /** Starts to join; returns a channel. */
+  connect(group: Uint8Array, rank: number, worldSize: number): number;
+  /** Starts transfers of four words each: a buffer, its first element, a length, a peer. */
+  exchange(channel: number, sends: Uint32Array, receives: Uint32Array): void;
+  /** Starts an all-reduce of f32 in place. */
+  sum(channel: number, buffer: number, first: number, length: number): void;
+  /** Whether what was started is done; only then may the next be. */
+  poll(channel: number): boolean;
+  disconnect(channel: number): void;
+}
+
 /** Belongs to the thread that opened it, and ends with it at the latest. */
-export interface OpenDevice {
+export interface OpenDevice extends DeviceChannels {
   readonly info: DeviceInfo;
   /** A multiple of 4 bytes, whose content is undefined. */
   allocate(sizeBytes: number): number;

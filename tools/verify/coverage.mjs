@@ -1,5 +1,5 @@
 /**
- * Prints how many lines of native/core/cuda the tests `native/src/cuda*` execute against the fakes,
+ * Prints how many lines of native/core/cuda its tests in native/src execute against the fakes,
  * by gcov, and fails below PERCENT_MIN. The addon has been built with g++.
  */
 import { execFileSync } from 'node:child_process';
@@ -20,7 +20,7 @@ function runTests() {
   run('cmake', ['--build', BUILD, '--target', 'coverage', '--parallel', '2']);
   for (const counts of objects('.gcda')) rmSync(counts);
   const preload = new URL('./coverage-preload.mjs', import.meta.url);
-  const tests = ['run', '--project', 'unit', 'native/src/cuda'];
+  const tests = ['run', '--project', 'unit', 'native/src/cuda', 'native/src/nccl'];
   const env = { ...process.env, NODE_OPTIONS: `--import ${preload.href}` };
   run(process.execPath, ['node_modules/.bin/vitest', ...tests], { env });
 }

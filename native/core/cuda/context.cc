@@ -155,4 +155,17 @@ void Context::synchronize() {
   stream_.synchronize();
 }
 
+nccl::Host Context::ncclHost() const {
+  if (!toolkit_.platform.isCuda || !hasPool_) {
+    throw device::Failure(device::Reason::notSupported, stream_.name + ": " + device::kNoGroups);
+  }
+  return {stream_.api, stream_.device, stream_.name, toolkit_.folder, addressOf};
+}
+
+std::string Context::createGroup() { return nccl::createGroup(ncclHost()); }
+
+std::unique_ptr<device::Channel> Context::connect(const device::Membership& membership) {
+  return nccl::connect(ncclHost(), membership);
+}
+
 }  // namespace ganglion::cuda

@@ -7,6 +7,7 @@
 #include "cuda/compiler.h"
 #include "cuda/stream.h"
 #include "device/context.h"
+#include "nccl/channel.h"
 
 namespace ganglion::cuda {
 
@@ -37,12 +38,15 @@ class Context final : public device::Context {
   void enablePeer(const device::Context& peer) override;
   void copyFromPeer(const device::Context& peer, const device::PeerCopy& copy) override;
   void synchronize() override;
+  std::string createGroup() override;
+  std::unique_ptr<device::Channel> connect(const device::Membership& membership) override;
 
  private:
   const Context& peerOf(const device::Context& other) const;
   std::unique_ptr<device::Kernel> load(std::string code, const std::string& name,
                                        const device::Shape& shape);
   std::string recipe() const;
+  nccl::Host ncclHost() const;
 
   const Toolkit toolkit_;
   Stream stream_;

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "device/channel.h"
 #include "device/failure.h"
 
 namespace ganglion::device {
@@ -87,6 +88,8 @@ struct PeerCopy {
   uint64_t size;
 };
 
+inline constexpr char kNoGroups[] = "NCCL joins CUDA devices that have a memory pool, no others";
+
 class Context {
  public:
   virtual ~Context() = default;
@@ -122,6 +125,13 @@ class Context {
     throw Failure(Reason::notSupported, "the driver has no peer access");
   }
   virtual void synchronize() = 0;
+
+  // The id of a new group of devices.
+  virtual std::string createGroup() { throw Failure(Reason::notSupported, kNoGroups); }
+  // Ends before the memory that it is moving.
+  virtual std::unique_ptr<Channel> connect(const Membership&) {
+    throw Failure(Reason::notSupported, kNoGroups);
+  }
 };
 
 }  // namespace ganglion::device

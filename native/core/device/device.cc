@@ -36,6 +36,7 @@ uint32_t Device::importMemory(void* bytes, uint64_t sizeBytes) {
 
 void Device::free(uint64_t buffer) {
   if (buffers_.at(buffer).host != nullptr) synchronize();
+  channels_.beforeFree(buffers_.at(buffer));
   buffers_.remove(buffer);
   ended_++;
 }

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "device/channels.h"
 #include "device/context.h"
 #include "device/handles.h"
 
@@ -58,6 +59,7 @@ class Device {
   void enablePeer(const Device& peer) { context_->enablePeer(*peer.context_); }
   void copyFromPeer(const Device& peer, Position source, Position target, uint64_t size);
   void synchronize();
+  Channels& channels() { return channels_; }
 
   const Info info;
 
@@ -84,6 +86,7 @@ class Device {
   Handles<Captured> graphs_{"graph", kMaxGraphs};
   // Buffers and kernels that have ended.
   uint64_t ended_ = 0;
+  Channels channels_{*context_, buffers_};
   uint64_t pending_ = 0;
 
   // Of the present run; kept for their memory.

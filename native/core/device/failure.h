@@ -18,6 +18,8 @@ enum class Reason {
   notSupported,
   lost,
   failed,
+  // Of a group of devices; this one goes on.
+  groupFailed,
 };
 
 class Failure : public std::runtime_error {

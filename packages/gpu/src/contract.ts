@@ -153,6 +153,9 @@ export type { NumberPromise } from './contract/device.js';
 export { endsContext, GpuError } from './errors.js';
 export type { GpuErrorCode } from './errors.js';
 export type { AttentionFields, AttentionOp } from './contract/attention.js';
+export type {
+  Channel, Collectives, Communicator, GroupId, Membership, Span, Transfer,
+} from './contract/collectives.js';
 export type { ConvolutionOp, Windows } from './contract/convolution.js';
 export type { Device, DeviceFactory } from './contract/device.js';
 export type { ViewOp } from './contract/view.js';

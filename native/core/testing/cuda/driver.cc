@@ -169,6 +169,23 @@ FUNCTION(cuCtxDestroy_v2, hipCtxDestroy)(Context* context) {
   return 0;
 }
 
+#ifndef FAKE_HIP
+FUNCTION(cuDevicePrimaryCtxRetain, )(Context** context, int device) {
+  static std::map<int, Context> primaries;
+  *context = &primaries[device];
+  (*context)->isPrimary = true;
+  return statusOf("primary");
+}
+
+FUNCTION(cuDevicePrimaryCtxRelease_v2, )(int) { return 0; }
+
+FUNCTION(cuStreamQuery, )(Stream* stream) {
+  constexpr int kNotReady = 600;
+  if (stream->context != current) misused("a stream of another context");
+  return stream->isBusy && stream->isBusy() ? kNotReady : statusOf("query");
+}
+#endif
+
 FUNCTION(cuCtxSetCurrent, hipCtxSetCurrent)(Context* context) {
   current = context;
   return 0;

@@ -37,6 +37,7 @@ struct Context {
   int objects = 0;
   // Devices whose memory it may use, and those whose pool it may.
   std::set<int> peers, peerPools;
+  bool isPrimary = false;
 };
 
 struct Stream {
@@ -46,6 +47,8 @@ struct Stream {
   uint64_t done = 0;
   // For events, which may outlive it.
   std::shared_ptr<Stream*> self = std::make_shared<Stream*>(this);
+  // Of what the fake of NCCL has put in.
+  std::function<bool()> isBusy = nullptr;
 };
 
 struct Event {

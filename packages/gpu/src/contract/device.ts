@@ -155,7 +155,7 @@ export interface NativeDeviceInfo extends DeviceLimits {
  * 'DEVICE_CODE_REFUSED' (the message is the compiler's log), 'DEVICE_NOT_SUPPORTED', 'DEVICE_LOST'
  * or 'DEVICE_FAILED'; a TypeError or RangeError for arguments.
  */
-export interface NativeDevice {
+export interface NativeDevice extends NativeChannels {
   readonly info: NativeDeviceInfo;
   allocate(sizeBytes: number): number;
   /** As `Device.importMemory`, where `info.sharesMemory`. */
@@ -187,6 +187,20 @@ export interface NativeDevice {
   copyFromPeer(peer: NativeDevice, copy: PeerCopy): void;
   synchronize(): void;
   close(): void;
+}
+
+/** NCCL, as `Channel` says. Throws 'DEVICE_NOT_SUPPORTED' and 'DEVICE_GROUP_FAILED' too. */
+export interface NativeChannels {
+  createGroup(): Uint8Array;
+  /** Starts to join; returns a channel. */
+  connect(group: Uint8Array, rank: number, worldSize: number): number;
+  /** Starts transfers of four words each: a buffer, its first element, a length, a peer. */
+  exchange(channel: number, sends: Uint32Array, receives: Uint32Array): void;
+  /** Starts an all-reduce of f32 in place. */
+  sum(channel: number, buffer: number, first: number, length: number): void;
+  /** Whether what was started is done; only then may the next be. */
+  poll(channel: number): boolean;
+  disconnect(channel: number): void;
 }
 
 /** What `run` must know of a kernel. */

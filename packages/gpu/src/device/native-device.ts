@@ -86,7 +86,7 @@ interface Loaded {
   readonly kernel: Kernel;
 }
 
-class OpenDevice implements Device {
+export class OpenDevice implements Device {
   readonly info: Device['info'];
   readonly limits: DeviceLimits;
   readonly importMemory: Device['importMemory'];
@@ -115,6 +115,11 @@ class OpenDevice implements Device {
       ? (...code) => native.build(...code)
       : cachedBuild(native, options.cache);
     this.#write = this.#call(() => options.writerFor(native));
+  }
+
+  /** What is below a device that `nativeDevice` has opened. */
+  static nativeOf(device: Device): NativeDevice | undefined {
+    return #native in device ? device.#native : undefined;
   }
 
   allocate(sizeBytes: number): DeviceBuffer {
@@ -267,11 +272,12 @@ const CODES: Readonly<Record<string, GpuErrorCode>> = Object.freeze({
   DEVICE_NOT_SUPPORTED: 'GPU_NOT_SUPPORTED',
   DEVICE_LOST: 'GPU_DEVICE_LOST',
   DEVICE_FAILED: 'GPU_DEVICE_FAILED',
+  DEVICE_GROUP_FAILED: 'GPU_GROUP_FAILED',
   NATIVE_DEVICE_CLOSED: 'GPU_STALE_SLOT',
 });
 
 /** What a driver throws, as errors of this layer. */
-function translated<Result>(backend: string, run: () => Result): Result {
+export function translated<Result>(backend: string, run: () => Result): Result {
   try {
     return run();
   } catch (error) {

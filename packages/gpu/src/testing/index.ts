@@ -6,6 +6,8 @@ import { orderConformance } from './order-conformance.js';
 import { refusalConformance } from './refusal-conformance.js';
 import type { BackendSubject, ConformanceCase } from './subject.js';
 
+export { collectivesConformance } from './collectives-conformance.js';
+export type { CollectivesCase, CollectivesSubject } from './collectives-conformance.js';
 export { deviceConformance } from './device-conformance.js';
 export { failingDevice } from './failing-device.js';
 export type { DeviceFailure, FailingCall } from './failing-device.js';

@@ -2,7 +2,7 @@
  * The time in `launch` of a training step on an idle device, until the host is free again: binding
  * the other generation of parameters, checking and copying labels, and the driver's calls. Waiting
  * for the step is not timed. Arguments: `cuda`, `rocm` or `fake`; `graphs` or `kernels`; steps of a
- * sample. The check is the hash of the weights after them.
+ * sample, of which the median counts. The check is the hash of the weights after them.
  */
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
@@ -77,12 +77,12 @@ async function serve(create: BackendFactory): Promise<void> {
 
   const train = (): { readonly seconds: number; readonly check: string } => {
     for (const { slot, initial } of values) backend.write(slot, initial);
-    let launchMs = 0;
+    const timesMs: number[] = [];
     for (let step = 0; step < count; step += 1) {
       backend.synchronize();
       const start = performance.now();
       backend.launch(executable, step % 2 === 0 ? even : odd);
-      launchMs += performance.now() - start;
+      timesMs.push(performance.now() - start);
     }
     const hash = createHash('sha256');
     for (const { slot, initial } of pairs.flatMap(([id]) => values[id] ?? [])) {
@@ -90,7 +90,9 @@ async function serve(create: BackendFactory): Promise<void> {
       backend.read(slot, bytes);
       hash.update(bytes);
     }
-    return { seconds: launchMs / 1_000, check: `weights ${hash.digest('hex').slice(0, 16)}` };
+    const medianMs = timesMs.toSorted((a, b) => a - b)[count >> 1] ?? Number.NaN;
+    const seconds = (count * medianMs) / 1_000;
+    return { seconds, check: `weights ${hash.digest('hex').slice(0, 16)}` };
   };
   const { check: expected } = train();
   const caveat = device === 'fake' ? '; no GPU: our side of the cost alone' : '';

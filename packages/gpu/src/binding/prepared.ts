@@ -1,8 +1,6 @@
 import type { Executable, Program, Slot, ValueId } from '../contract.js';
 import { GpuError } from '../errors.js';
-import { byteLength, ELEMENT_BYTES } from '../shape.js';
-import { checkDisjoint, placeIn } from './overlap.js';
-import type { Bound } from './overlap.js';
+import { Binding } from './binding.js';
 import { placeTemporaries } from './placement.js';
 import type { Place, Runner, Taken } from './runner.js';
 import type { SlotTable } from './slots.js';
@@ -15,100 +13,62 @@ export interface PreparedOwner<M extends Place> {
   forget(): void;
 }
 
-/** A compiled program: its runner, its temporaries' memory and its current bindings. */
+/** Training alternates between two generations of parameters, times its buffers for batches. */
+export const BINDINGS_KEPT = 8;
+
+/** A compiled program: its temporaries' memory, and its bindings: one unless its runner forks. */
 export class Prepared<M extends Place> implements Executable {
   readonly program: Program;
   readonly temporaryBytes: number;
-  readonly #runner: Runner<M>;
   readonly #owner: PreparedOwner<M>;
-  readonly #giveBack: (() => void) | undefined;
-  /** In no order that counts: `checkDisjoint` sorts them. */
-  readonly #bound: Bound[];
-  readonly #parts: ReadonlyMap<ValueId, readonly Part[]>;
-  /** False from when a binding changes until `checkDisjoint` has passed. */
-  #isDisjoint = false;
+  readonly #temporaries: Taken<M> | undefined;
+  readonly #offsets: ReadonlyMap<ValueId, number>;
+  /** From the longest unused on; never empty. */
+  readonly #bindings: Binding<M>[] = [];
   #released = false;
 
   /** @param program validated. */
   constructor(program: Program, runner: Runner<M>, owner: PreparedOwner<M>) {
     this.program = program;
-    this.#runner = runner;
     this.#owner = owner;
-    this.#parts = partsOf(program);
-    this.#bound = program.values.flatMap(({ shape, dtype, role, part }, id) =>
-      role === 'temporary' || part !== undefined
-        ? []
-        : [{
-          id, isWritten: role === 'output', sizeBytes: byteLength(shape, dtype), slot: -1, place: 0,
-        }],
-    );
     const { sizeBytes, offsets } = placeTemporaries(program);
     this.temporaryBytes = sizeBytes;
-    if (offsets.size === 0) return;
+    this.#offsets = offsets;
     // Temporaries without elements lie somewhere too.
-    const { memory, giveBack } = owner.take(Math.max(sizeBytes, 4));
-    this.#giveBack = giveBack;
-    for (const [id, offset] of offsets) this.#place(id, memory, offset);
+    if (offsets.size > 0) this.#temporaries = owner.take(Math.max(sizeBytes, 4));
+    this.#add(runner);
   }
 
-  /**
-   * Checks every binding and places those that changed since the last launch.
-   * @throws GpuError GPU_STALE_SLOT or GPU_SHAPE_MISMATCH, after which nothing is run.
-   */
-  bind(bindings: readonly Slot[], slots: SlotTable<M>): void {
-    for (const bound of this.#bound) {
-      const slot = bindings[bound.id];
-      if (slot === undefined) {
-        throw new GpuError('GPU_SHAPE_MISMATCH', `value ${bound.id} has no slot bound to it`);
-      }
-      const memory = slots.get(slot);
-      if (slot === bound.slot) continue;
-      if (memory.sizeBytes < bound.sizeBytes) {
-        throw new GpuError(
-          'GPU_SHAPE_MISMATCH',
-          `value ${bound.id} takes ${bound.sizeBytes} bytes, its slot has ${memory.sizeBytes}`,
-        );
-      }
-      this.#isDisjoint = false;
-      this.#place(bound.id, memory, 0);
-      bound.place = placeIn(memory);
-      bound.slot = slot;
-    }
-    if (!this.#isDisjoint) checkDisjoint(this.#bound);
-    this.#isDisjoint = true;
-  }
-
-  run(): void {
-    this.#runner.run();
+  /** @throws GpuError GPU_STALE_SLOT or GPU_SHAPE_MISMATCH before anything runs; as `Runner.run` */
+  launch(bindings: readonly Slot[], slots: SlotTable<M>): void {
+    const kept = this.#bindings;
+    const known = kept.find((binding) => binding.accepts(bindings));
+    const binding = known ?? this.#spare();
+    if (binding !== kept.at(-1)) kept.push(...kept.splice(kept.indexOf(binding), 1));
+    if (known === undefined || !known.isChecked(slots)) binding.bind(bindings, slots);
+    binding.runner.run();
   }
 
   release(): void {
     if (this.#released) throw new GpuError('GPU_STALE_SLOT', 'the executable was released before');
     this.#released = true;
     this.#owner.forget();
-    this.#runner.release?.();
-    this.#giveBack?.();
+    for (const { runner } of this.#bindings) runner.release?.();
+    this.#temporaries?.giveBack();
   }
 
-  #place(id: ValueId, memory: M, first: number): void {
-    this.#runner.place(id, memory, first);
-    for (const part of this.#parts.get(id) ?? []) {
-      this.#runner.place(part.id, memory, first + part.offsetBytes);
-    }
+  /** A new binding where there may be one more, else the longest unused. */
+  #spare(): Binding<M> {
+    const oldest = this.#bindings[0] as Binding<M>; // never empty
+    const fork = this.#bindings.length < BINDINGS_KEPT ? oldest.runner.fork?.() : undefined;
+    return fork === undefined ? oldest : this.#add(fork);
   }
-}
 
-interface Part {
-  readonly id: ValueId;
-  readonly offsetBytes: number;
-}
-
-function partsOf(program: Program): Map<ValueId, Part[]> {
-  const parts = new Map<ValueId, Part[]>();
-  program.values.forEach(({ part, dtype }, id) => {
-    if (part === undefined) return;
-    const offsetBytes = part.offset * ELEMENT_BYTES[dtype];
-    parts.set(part.of, [...(parts.get(part.of) ?? []), { id, offsetBytes }]);
-  });
-  return parts;
+  #add(runner: Runner<M>): Binding<M> {
+    const binding = new Binding(this.program, runner);
+    const memory = this.#temporaries?.memory;
+    if (memory !== undefined) for (const [id, at] of this.#offsets) binding.place(id, memory, at);
+    this.#bindings.push(binding);
+    return binding;
+  }
 }

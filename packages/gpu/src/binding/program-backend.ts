@@ -115,8 +115,7 @@ export class ProgramBackend<Name extends string, M extends Place> implements Bac
     if (!this.#executables.has(prepared)) {
       throw new GpuError('GPU_STALE_SLOT', 'the executable was released or is another backend\'s');
     }
-    prepared.bind(bindings, this.#slots);
-    prepared.run();
+    prepared.launch(bindings, this.#slots);
   }
 
   synchronize(): void {

@@ -22,6 +22,11 @@ export interface Runner<M extends Place> {
   place(id: ValueId, memory: M, first: number): void;
   /** @throws GpuError GPU_LABEL_OUT_OF_RANGE */
   run(): void;
+  /**
+   * Another runner of the same program, in which nothing is placed. Runners have it that gain from
+   * values which stay where they are: each of several bindings then gets its own.
+   */
+  readonly fork?: (() => Runner<M>) | undefined;
   /** Called once, where the runner holds more than memory of the host. */
   release?(): void;
 }

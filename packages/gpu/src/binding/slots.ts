@@ -28,6 +28,12 @@ export class SlotTable<M> {
   readonly #tag: number = (tablesMade += 1) % TABLES;
   readonly #entries: Entry<M>[] = [];
   readonly #free: number[] = [];
+  #removals = 0;
+
+  /** How many slots were removed: while it stays the same, so does the memory of every slot. */
+  get removals(): number {
+    return this.#removals;
+  }
 
   /** @throws GpuError GPU_OUT_OF_MEMORY */
   add(memory: M): Slot {
@@ -62,6 +68,7 @@ export class SlotTable<M> {
     const next = this.#tag * TABLE_UNIT + generation * MAX_SLOTS + index;
     this.#entries[index] = { slot: next, memory: undefined };
     this.#free.push(index);
+    this.#removals += 1;
     return memory;
   }
 

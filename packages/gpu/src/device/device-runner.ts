@@ -4,12 +4,12 @@ import type { Program, ValueId } from '../contract.js';
 import type { BufferPart, Device, KernelLaunch } from '../contract/device.js';
 import type { Kernel } from '../contract/kernel.js';
 import { lowerProgram } from '../lowering/lower.js';
-import type { KernelStep, LabelStep, Step } from '../lowering/step.js';
+import type { KernelStep, LabelStep, Lowered, Step } from '../lowering/step.js';
 import { byteLength } from '../shape.js';
 import type { DeviceMemory } from './device-memory.js';
-import { GraphCache } from './graph-cache.js';
 import type { LabelCheck } from './label-check.js';
 import { checkHostLabels, hoistLabelChecks } from './label-check.js';
+import { LaunchList } from './launch-list.js';
 import type { LoadedKernels } from './loaded-kernels.js';
 
 /**
@@ -27,7 +27,7 @@ export interface DeviceParts {
 
 /** Launches up to the next check of labels, and the check. */
 interface Run {
-  readonly launches: GraphCache;
+  readonly launches: LaunchList;
   readonly check: LabelStep | undefined;
 }
 
@@ -40,13 +40,12 @@ interface Copied {
 type Mutable<T> = { -readonly [P in keyof T]: T[P] };
 
 export class DeviceRunner implements Runner<DeviceMemory> {
+  readonly fork: Runner<DeviceMemory>['fork'];
   readonly #program: Program;
   readonly #parts: DeviceParts;
   readonly #runs: Run[] = [];
   /** Where each value is given to a launch. */
   readonly #places: Mutable<BufferPart>[];
-  /** Of each value. */
-  readonly #sizesBytes: readonly number[];
   readonly #scratchOffsets: readonly number[];
   readonly #kernels: Kernel[] = [];
   /** Values that are copied, by id; parts are with their wholes. */
@@ -56,14 +55,22 @@ export class DeviceRunner implements Runner<DeviceMemory> {
   /** Whole numbers that are given in arena memory, where the host can check them as labels. */
   readonly #hostLabels = new Map<ValueId, Int32Array>();
   #scratch: DeviceMemory | undefined;
+  /** Whether anything was placed since the last run. */
+  #hasMoved = false;
 
   /** @param program validated. */
-  constructor(program: Program, parts: DeviceParts) {
+  constructor(
+    program: Program,
+    parts: DeviceParts,
+    lowered: Lowered = lowerProgram(program, parts.device.limits),
+  ) {
     this.#program = program;
     this.#parts = parts;
-    const { steps, scratch, scratchBytes } = lowerProgram(program, parts.device.limits);
+    const { steps, scratch, scratchBytes } = lowered;
+    if (parts.device.capture !== undefined) {
+      this.fork = () => new DeviceRunner(program, parts, lowered);
+    }
     this.#scratchOffsets = scratch;
-    this.#sizesBytes = program.values.map(({ shape, dtype }) => byteLength(shape, dtype));
     this.#places = [...program.values, ...scratch].map(() => ({ buffer: 0, first: 0 }));
     if (scratchBytes > 0) parts.scratch.reserve(scratchBytes);
     try {
@@ -77,8 +84,9 @@ export class DeviceRunner implements Runner<DeviceMemory> {
   place(id: ValueId, memory: DeviceMemory, first: number): void {
     const [value, place] = [this.#program.values[id], this.#places[id]];
     if (value === undefined || place === undefined) return;
-    const sizeBytes = this.#sizesBytes[id] as number; // one for each value
+    const sizeBytes = byteLength(value.shape, value.dtype);
     const firstByte = memory.start + first;
+    this.#hasMoved = true;
     place.buffer = memory.buffer;
     place.first = Math.floor(firstByte / 4);
     place.length = Math.ceil((firstByte + sizeBytes) / 4) - place.first;
@@ -94,6 +102,8 @@ export class DeviceRunner implements Runner<DeviceMemory> {
 
   run(): void {
     this.#placeScratch();
+    if (this.#hasMoved) for (const { launches } of this.#runs) launches.reset();
+    this.#hasMoved = false;
     const { device } = this.#parts;
     for (const [id, { memory, bytes }] of this.#copied) {
       if (!this.#isWritten(id)) device.write(memory.buffer, memory.start, bytes);
@@ -110,7 +120,7 @@ export class DeviceRunner implements Runner<DeviceMemory> {
   }
 
   release(): void {
-    for (const { launches } of this.#runs) launches.release();
+    for (const { launches } of this.#runs) launches.reset();
     for (const kernel of this.#kernels) this.#parts.kernels.release(kernel);
   }
 
@@ -134,13 +144,9 @@ export class DeviceRunner implements Runner<DeviceMemory> {
   }
 
   #load(steps: readonly Step[]): void {
-    const { values } = this.#program;
-    // Temporaries stay where they are, parts move with their wholes, and scratch moves as one.
-    const movable = this.#places.slice(0, values.length + 1).filter((_, id) =>
-      values[id]?.role !== 'temporary' && values[id]?.part === undefined);
     let launches: KernelLaunch[] = [];
     const endRun = (check: LabelStep | undefined): void => {
-      this.#runs.push({ launches: new GraphCache(this.#parts.device, launches, movable), check });
+      this.#runs.push({ launches: new LaunchList(this.#parts.device, launches), check });
       launches = [];
     };
     for (const step of steps) {
@@ -166,6 +172,7 @@ export class DeviceRunner implements Runner<DeviceMemory> {
     const { memory } = this.#parts.scratch;
     if (memory === undefined || memory === this.#scratch) return;
     this.#scratch = memory;
+    this.#hasMoved ||= this.#scratchOffsets.length > 0;
     this.#scratchOffsets.forEach((offset, index) => {
       const id = this.#program.values.length + index;
       const place = this.#places[id] as Mutable<BufferPart>; // made for each

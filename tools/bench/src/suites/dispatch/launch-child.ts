@@ -12,6 +12,7 @@ import { createAllocator, createHostArena } from '@ganglion/memory';
 import { native, NativeError, tryNative } from '@ganglion/native';
 import { unit } from '../../child/elements.js';
 import { serveSamples } from '../../child/serve-samples.js';
+import { spreadOf } from '../../harness/statistics.js';
 import { DRIVERS } from '../kernels/devices.js';
 
 /** With a weight and a bias each: the 148 parameters of GPT-2 124M. Their size costs no launch. */
@@ -90,8 +91,7 @@ async function serve(create: BackendFactory): Promise<void> {
       backend.read(slot, bytes);
       hash.update(bytes);
     }
-    const medianMs = timesMs.toSorted((a, b) => a - b)[count >> 1] ?? Number.NaN;
-    const seconds = (count * medianMs) / 1_000;
+    const seconds = (count * spreadOf(timesMs).median) / 1_000;
     return { seconds, check: `weights ${hash.digest('hex').slice(0, 16)}` };
   };
   const { check: expected } = train();

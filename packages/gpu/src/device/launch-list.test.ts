@@ -1,12 +1,12 @@
 import { createAllocator, createHostArena } from '@ganglion/memory';
 import { beforeEach, expect, it } from 'vitest';
+import { BINDINGS_KEPT } from '../binding/prepared.js';
 import type { Backend, Program } from '../contract.js';
 import type { Device } from '../contract/device.js';
 import { sharedDevice } from '../fixtures/shared-device.js';
 import { cpuDevice } from '../kernel/cpu-device.js';
 import { createTape } from '../tape.js';
 import { deviceBackend } from './device-backend.js';
-import { BINDINGS_KEPT } from './graph-cache.js';
 
 const arena = createHostArena({ id: 32, sizeBytes: 65_536 });
 const calls: string[] = [];
@@ -75,6 +75,21 @@ it('GRAPHS-1: the graph that was unused longest gives way; too many bindings hav
   expect(calls.filter((call) => call === 'capture' || call === 'release')).toEqual(['release']);
 });
 
+it('BACKEND-3: a graph is not launched on a slot that was freed, but after others were', () => {
+  const executable = backend.compile(attention(2));
+  const slots = [0, 1, 2].map(() => backend.allocate(64));
+  const launch = (): void => backend.launch(executable, slots);
+  for (let turn = 0; turn < 3; turn += 1) {
+    backend.free(backend.allocate(4));
+    launch();
+  }
+  backend.free(slots[0] as number);
+  const stale = expect.objectContaining({ code: 'GPU_STALE_SLOT' });
+  expect(launch).toThrow(stale);
+  expect(launch).toThrow(stale);
+  expect(calls.join(' ')).toBe('launch capture replay replay');
+});
+
 /** Keeps its scores in scratch memory. */
 function attention(tokens: number): Program {
   return {
@@ -95,5 +110,5 @@ it('GRAPHS-2, KERNELS-M2: a graph is not launched once its scratch is back in th
     backend.compile(attention(tokens)).release();
     backend.launch(executable, slots);
   }
-  expect(calls.join(' ')).toBe('launch capture replay launch capture replay');
+  expect(calls.join(' ')).toBe('launch capture replay release launch capture replay');
 });

@@ -82,6 +82,7 @@ export default defineConfig({
           name: 'devices',
           include: [
             'packages/gpu/src/**/*.devices.test.ts',
+            'tools/**/*.devices.test.{ts,mjs}',
             'examples/custom-backend/src/*.conformance.test.ts',
           ],
           exclude: EXCLUDE,

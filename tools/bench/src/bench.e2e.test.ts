@@ -108,7 +108,7 @@ for (const [at, [suite, name, metrics, check]] of CASES.entries()) {
 
 test.each([
   [['walk'], 'bench: unknown suite \'walk\': expected one of actors, ' +
-    'dispatch, gemm, gossip, kernels, memory, raft, remote, train\n'],
+    'attention, dispatch, gemm, gossip, kernels, memory, raft, remote, train\n'],
   [['memory', '--peer', 'openblas'], 'bench: unknown peer \'openblas\': expected none\n'],
   [['actors', '--peer', 'openblas'],
     'bench: unknown peer \'openblas\': expected erlang, caf, nact, xstate, messageport or none\n'],

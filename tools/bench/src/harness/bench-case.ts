@@ -2,6 +2,7 @@
  * What a benchmark is: data that the harness runs. A case names the work of one sample; every
  * contestant does the same work and says how much of it was completed.
  */
+import type { Program } from '@ganglion/gpu/contract';
 
 /** `small` runs with the tests and shows that the case works; `full` is what figures come from. */
 export type Size = 'small' | 'full';
@@ -69,6 +70,8 @@ export interface BenchCase {
   readonly samples: number;
   /** Names of the peers it can be run against. */
   readonly peers: readonly string[];
+  /** What it runs on CUDA or ROCm, at both sizes, to be compiled ahead of time. */
+  gpuPrograms?(): readonly Program[];
   plan(size: Size, peers: readonly string[]): Plan;
 }
 

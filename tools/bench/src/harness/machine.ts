@@ -28,3 +28,9 @@ export function firstLineOf(command: string, args: readonly string[]): string | 
   if (result.error !== undefined || result.status !== 0) return undefined;
   return `${result.stdout}${result.stderr}`.split('\n')[0] ?? '';
 }
+
+/** A Python that has the module. Debian's modules belong to its own, which need not be in PATH. */
+export function pythonWith(module: string): string | undefined {
+  return ['python3', '/usr/bin/python3'].find((command) =>
+    firstLineOf(command, ['-c', `import ${module}`]) !== undefined);
+}

@@ -1,5 +1,6 @@
 import type { Suite } from '../harness/bench-case.js';
 import { actors } from './actors/actors.js';
+import { attention } from './attention/attention.js';
 import { dispatch } from './dispatch/dispatch.js';
 import { gemm } from './gemm/gemm.js';
 import { gossip } from './gossip/gossip.js';
@@ -11,5 +12,5 @@ import { train } from './train/train.js';
 
 /** Every suite of the command. */
 export const suites: readonly Suite[] = [
-  actors, dispatch, gemm, gossip, kernels, memory, raft, remote, train,
+  actors, attention, dispatch, gemm, gossip, kernels, memory, raft, remote, train,
 ];

@@ -7,6 +7,7 @@
 import { fileURLToPath } from 'node:url';
 import type { BenchCase, Contestant, Metric, Suite } from '../../harness/bench-case.js';
 import { startLineChild } from '../../harness/line-child.js';
+import { trainingStep } from './launch-step.js';
 
 const PRODUCTS = 100_000;
 const SMALL_PRODUCTS = 2_000;
@@ -77,6 +78,7 @@ const launches = ['cuda', 'rocm', 'fake'].map((device): BenchCase => ({
   name: `launch-${device}`,
   samples: 9,
   peers: [],
+  gpuPrograms: () => [trainingStep().program],
   plan(size) {
     const intended = size === 'small' ? SMALL_LAUNCHES : LAUNCHES;
     const child = './launch-child.js';

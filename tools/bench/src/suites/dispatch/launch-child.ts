@@ -6,20 +6,15 @@
  */
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
-import { byteLength, createTape, cuda, rocm } from '@ganglion/gpu';
-import type { BackendFactory, Slot, ValueId } from '@ganglion/gpu/contract';
+import { byteLength, cuda, rocm } from '@ganglion/gpu';
+import type { BackendFactory, Slot } from '@ganglion/gpu/contract';
 import { createAllocator, createHostArena } from '@ganglion/memory';
 import { native, NativeError, tryNative } from '@ganglion/native';
 import { unit } from '../../child/elements.js';
 import { serveSamples } from '../../child/serve-samples.js';
 import { spreadOf } from '../../harness/statistics.js';
 import { DRIVERS } from '../kernels/devices.js';
-
-/** With a weight and a bias each: the 148 parameters of GPT-2 124M. Their size costs no launch. */
-const LAYERS = 74;
-const WIDTH = 4;
-const BATCH = 4;
-const RATE = 0.01;
+import { trainingStep } from './launch-step.js';
 
 const [device, way, countText] = process.argv.slice(2);
 const count = Number(countText);
@@ -36,25 +31,6 @@ function find(): BackendFactory | string {
     return isFake ? 'the addon, built on Linux' : DRIVERS[name];
   }
   return { cuda, rocm }[name]({ driver, graphs: way === 'graphs' });
-}
-
-/** Forward, backward and gradient descent; `pairs` are each parameter and its next generation. */
-function trainingStep() {
-  const tape = createTape();
-  let x = tape.input([BATCH, WIDTH]);
-  const parameters = Array.from({ length: LAYERS }, () => {
-    const [weight, bias] = [tape.parameter([WIDTH, WIDTH]), tape.parameter([WIDTH])];
-    x = tape.matmul(x, weight, { bias });
-    return [weight, bias];
-  }).flat();
-  const { losses } = tape.softmaxCrossEntropy(x, tape.input([BATCH], 'i32'), { scale: -RATE });
-  const descents = tape.gradients({ losses, of: parameters, edges: [0, BATCH] });
-  const pairs = parameters.map((parameter, index): readonly [ValueId, ValueId] => {
-    const next = tape.add(parameter, descents[index] as typeof x); // one for each
-    tape.output(next);
-    return [parameter.id, next.id];
-  });
-  return { program: tape.program(), pairs };
 }
 
 async function serve(create: BackendFactory): Promise<void> {

@@ -9,6 +9,7 @@ import type { BenchCase, Contestant, Suite } from '../../harness/bench-case.js';
 import { startLineChild } from '../../harness/line-child.js';
 import { gemmArguments, gemmContestant } from './gemm-contestant.js';
 import type { GemmWork } from './gemm-contestant.js';
+import { gpuCases } from './gpu-cases.js';
 import { onednn, openblas } from './peers.js';
 
 const F32 = { dtype: 'f32', threads: 1, kernels: 'native' } as const;
@@ -73,6 +74,7 @@ export const gemm: Suite = {
     ...squares('bf16-packed'),
     ...THIN.map((work) => gemmCase(`f32-m${work.m}`, work)),
     ...SQUARES.map((work) => gemmCase(`wasm-${work.n}`, { ...work, kernels: 'wasm' })),
+    ...gpuCases,
   ],
   notSupported: {},
 };

@@ -39,5 +39,7 @@ test('one wrong column, or NaN where nothing was computed, is refused', () => {
   const { a, b, c } = matrices();
   const wrong = c.map((x, i) => (i % N === mix(4, 0) % N ? x * 1.001 : x));
   expect(verifyProduct(a, b, wrong, SQUARE).error).toBeGreaterThan(ERROR_LIMIT);
+  const partly = c.map((x, i) => (i % N === mix(4, 0) % N ? Number.NaN : x));
+  expect(verifyProduct(a, b, partly, SQUARE).error).toBeNaN();
   expect(verifyProduct(a, b, c.fill(Number.NaN), SQUARE).error).toBeNaN();
 });

@@ -39,7 +39,7 @@ export function verifyProduct(
     }
     const got = c[row * n + column] ?? Number.NaN;
     const relative = Math.abs(got - sum) / size;
-    if (!(relative <= error)) error = relative;
+    error = Math.max(error, relative); // which keeps a NaN
     total += got;
   }
   return { sum: total, error };

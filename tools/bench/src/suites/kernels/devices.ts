@@ -7,7 +7,7 @@ import { NativeError, tryNative } from '@ganglion/native';
 export const DRIVERS = Object.freeze({
   opencl: 'apt-get install ocl-icd-libopencl1 pocl-opencl-icd',
   vulkan: 'apt-get install libvulkan1 mesa-vulkan-drivers',
-  cuda: 'an NVIDIA GPU with its driver and NVRTC',
+  cuda: 'an NVIDIA GPU with its driver, and NVRTC or the bundle',
   rocm: 'an AMD GPU with ROCm',
 });
 

@@ -33,6 +33,7 @@ function kernelsCase(work: Work, device: string): BenchCase {
     name: `${work}-${device}`,
     samples: 5,
     peers: ['cpu'],
+    gpuPrograms: () => [SMALL, full].flatMap(({ n }) => Object.values(programsOf(n))),
     plan(size: Size, peers) {
       const { n, runs } = size === 'small' ? SMALL : full;
       const threads = availableParallelism();

@@ -1,26 +1,31 @@
 /**
  * Packs what runs into one archive for machines without Node, npm or a compiler: this Node, the
- * built packages with the addon, the kits of backends and the benchmarks. The archive unpacks to a
- * folder; `ganglion` in it needs nothing but the C library.
+ * built packages with the addon, ahead-of-time kernels, the kits of backends and the benchmarks.
+ * The archive unpacks to a folder; `ganglion` in it needs nothing but the C library.
  */
 import { statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { packBundle, SUFFIXES } from './bundle/pack.mjs';
 import { fail, readOptions } from './command/options.mjs';
 import { root } from './bootstrap/paths.mjs';
+import { buildKernels, KERNELS_FOLDER, SCRIPT_OPTIONS, SCRIPT_USAGE } from './kernels/build.mjs';
 
 const TARGET = 'linux-x64';
-const USAGE = `npm run bundle -- [--target ${TARGET}] [--out FILE]
+const USAGE = `npm run bundle -- [--target ${TARGET}] [--out FILE] [--script FILE] [--workers N]
 
 Writes ganglion-${TARGET}.tar.gz; the end of FILE says how it is compressed: ${SUFFIXES.join(', ')}.
+It has the kernels that npm run kernels compiles, and with
+${SCRIPT_USAGE}
 On the other machine: tar -xf FILE, then
   ganglion-${TARGET}/ganglion kits [--short] [BACKEND …]   the conformance kit
   ganglion-${TARGET}/ganglion bench SUITE …                the benchmarks
+  ganglion-${TARGET}/ganglion results                      both on a GPU, for docs/results.md
   ganglion-${TARGET}/ganglion quickstart                   the demonstration
   ganglion-${TARGET}/ganglion train …                      as the ganglion command`;
 
-const options = { target: { type: 'string' }, out: { type: 'string' } };
-const { target = TARGET, out = `ganglion-${TARGET}.tar.gz` } = readOptions(USAGE, options, check);
+const options = { ...SCRIPT_OPTIONS, target: { type: 'string' }, out: { type: 'string' } };
+const values = readOptions(USAGE, options, check);
+const { target = TARGET, out = `ganglion-${TARGET}.tar.gz` } = values;
 
 function check({ target: asked = TARGET, out: file }) {
   const here = `${process.platform}-${process.arch}`;
@@ -33,7 +38,8 @@ function check({ target: asked = TARGET, out: file }) {
 
 try {
   const file = resolve(out);
-  packBundle(root, { name: `ganglion-${target}`, file });
+  await buildKernels(values);
+  packBundle(root, { name: `ganglion-${target}`, file, kernels: KERNELS_FOLDER });
   const megabytes = (statSync(file).size / 1e6).toFixed(1);
   process.stdout.write(`${basename(file)}: ${megabytes} MB\n`);
 } catch (error) {

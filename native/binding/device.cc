@@ -310,7 +310,9 @@ napi_value objectOf(napi_env env, std::unique_ptr<Device> device) {
       method("free", guarded<free, 1>),
       method("write", guarded<write, 3>),
       method("read", guarded<read, 3>),
-      method("build", guarded<build, 3>),
+      // Writable: src/precompiled.ts extends it.
+      {"build", nullptr, guarded<build, 3>, nullptr, nullptr, nullptr, napi_default_jsproperty,
+       nullptr},
       method("binaryOf", guarded<binaryOf, 1>),
       method("release", guarded<release, 1>),
       method("run", guarded<run, 2>),

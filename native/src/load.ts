@@ -25,10 +25,10 @@ export interface Addon {
   openclOpen(library: string, index: number): OpenDevice;
   vulkanDevices(library: string, validates: number): DeviceInfo[];
   vulkanOpen(library: string, validates: number, index: number): OpenDevice;
-  cudaDevices(folder: string): DeviceInfo[];
-  cudaOpen(folder: string, index: number): OpenDevice;
-  rocmDevices(folder: string): DeviceInfo[];
-  rocmOpen(folder: string, index: number): OpenDevice;
+  cudaDevices(folder: string, hasCode: number): DeviceInfo[];
+  cudaOpen(folder: string, index: number, hasCode: number): OpenDevice;
+  rocmDevices(folder: string, hasCode: number): DeviceInfo[];
+  rocmOpen(folder: string, index: number, hasCode: number): OpenDevice;
 }
 
 /** The program format (native/core/cpu/program.h) that this package goes with. */

@@ -4,6 +4,7 @@ import type { DeviceDriver } from './device.js';
 import { NativeError } from './errors.js';
 import type { Addon } from './load.js';
 import { loadAddon } from './load.js';
+import { precompiledBuild, precompiledFolder } from './precompiled.js';
 
 /**
  * The native addon as a value for the layers, none of which imports this package: `kernels` goes to
@@ -88,11 +89,15 @@ const VALIDATION_VARIABLE = 'GANGLION_VULKAN_VALIDATION';
 const CUDA_VARIABLE = 'GANGLION_CUDA_LIBRARIES';
 const ROCM_VARIABLE = 'GANGLION_ROCM_LIBRARIES';
 
+/** Names the folder that `npm run kernels` wrote. */
+const KERNELS_VARIABLE = 'GANGLION_KERNELS';
+
 /**
  * The addon, loaded for the calling thread. The environment may name the level that it starts with
  * in GANGLION_CPU_LEVEL, the libraries of OpenCL and Vulkan in GANGLION_OPENCL_LIBRARY and
  * GANGLION_VULKAN_LIBRARY, and folders with those of CUDA and ROCm in GANGLION_CUDA_LIBRARIES and
- * GANGLION_ROCM_LIBRARIES; worker threads inherit them.
+ * GANGLION_ROCM_LIBRARIES, and their ahead-of-time code in GANGLION_KERNELS; worker threads
+ * inherit them.
  * @throws NativeError NATIVE_NOT_BUILT with what was tried and how to build it,
  *   NATIVE_LEVEL_UNKNOWN for a level that this machine cannot run.
  */
@@ -146,19 +151,18 @@ function vulkanOf(addon: Addon, environment: Environment): DeviceDriver {
   });
 }
 
-function cudaOf(addon: Addon, environment: Environment): DeviceDriver {
-  const folder = environment[CUDA_VARIABLE] ?? '';
+function gpuOf(platform: 'cuda' | 'rocm', addon: Addon, environment: Environment): DeviceDriver {
+  const folder = environment[platform === 'cuda' ? CUDA_VARIABLE : ROCM_VARIABLE] ?? '';
+  const code = precompiledFolder(environment[KERNELS_VARIABLE] ?? '', platform);
+  const hasCode = Number(code !== undefined);
   return Object.freeze({
-    devices: () => addon.cudaDevices(folder),
-    open: (index: number) => addon.cudaOpen(folder, index),
-  });
-}
-
-function rocmOf(addon: Addon, environment: Environment): DeviceDriver {
-  const folder = environment[ROCM_VARIABLE] ?? '';
-  return Object.freeze({
-    devices: () => addon.rocmDevices(folder),
-    open: (index: number) => addon.rocmOpen(folder, index),
+    devices: () => addon[`${platform}Devices`](folder, hasCode),
+    open: (index: number) => {
+      const device = addon[`${platform}Open`](folder, index, hasCode);
+      // The addon knows its devices by their identity, so this one is not wrapped.
+      if (code !== undefined) device.build = precompiledBuild(device, code);
+      return device;
+    },
   });
 }
 
@@ -181,8 +185,8 @@ function moduleOf(addon: Addon, environment: Environment): NativeModule {
     pinning: Object.freeze({ pinThread: addon.pinThread }),
     opencl: openclOf(addon, environment),
     vulkan: vulkanOf(addon, environment),
-    cuda: cudaOf(addon, environment),
-    rocm: rocmOf(addon, environment),
+    cuda: gpuOf('cuda', addon, environment),
+    rocm: gpuOf('rocm', addon, environment),
     usage: addon.usage,
   });
 }

@@ -2,6 +2,7 @@
 # Runs what this folder holds, with the Node that it brings. Needs nothing from PATH.
 here=${0%/*}
 node=$here/bin/node
+export GANGLION_KERNELS="${GANGLION_KERNELS-$here/kernels}"
 case ${1-} in
   kits)
     shift
@@ -10,6 +11,10 @@ case ${1-} in
   bench)
     shift
     exec "$node" "$here/tools/bench/dist/main.js" "$@"
+    ;;
+  results)
+    shift
+    exec "$node" "$here/tools/bundle/results.mjs" "$@"
     ;;
   quickstart)
     shift

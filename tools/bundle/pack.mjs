@@ -21,17 +21,26 @@ const MAX_BYTES = 60_000_000;
 const PACKAGES = ['runtime', 'distribution', 'memory', 'gpu', 'actors', 'app']
   .map((name) => `packages/${name}`);
 const FOLDERS = [...PACKAGES, 'native', 'tools/bench', 'examples/quickstart'];
+const SCRIPTS = [
+  'tools/bundle/kits.mjs', 'tools/bundle/results.mjs', 'tools/bundle/results-table.mjs',
+  'tools/command/options.mjs',
+];
 /** Data of the demonstration, which the packages leave to their users. */
 const DATA = ['mnist'];
 const LEFT_OUT = /\.(map|tsbuildinfo|md|markdown)$|\.d\.[cm]?ts$|\.test\.[cm]?js$/;
 
-/** @param name of the folder in the archive @param file the archive */
-export function packBundle(root, { name, file }) {
+/**
+ * @param name of the folder in the archive @param file the archive
+ * @param kernels the folder of ahead-of-time code, which a machine without compilers has not
+ */
+export function packBundle(root, { name, file, kernels }) {
   const scratch = mkdtempSync(join(tmpdir(), 'ganglion-bundle-'));
   try {
     const target = join(scratch, name);
     copyNode(target);
     copyPackages(root, target);
+    if (kernels !== undefined && existsSync(kernels))
+      cpSync(kernels, join(target, 'kernels'), { recursive: true });
     copyFileSync(join(root, 'tools/bundle/ganglion.sh'), join(target, 'ganglion'));
     chmodSync(join(target, 'ganglion'), 0o755);
     const tar = ['--auto-compress', '--owner=0', '--group=0', '--sort=name', '-cf', file];
@@ -59,7 +68,7 @@ function copyPackages(root, target) {
   const done = new Set();
   for (const folder of FOLDERS) copyPackage(root, target, folder, done);
   for (const name of DATA) copyDependency(root, target, name, root, done);
-  copy(root, target, 'tools/bundle/kits.mjs');
+  for (const script of SCRIPTS) copy(root, target, script);
   copy(root, target, 'tools/bench/peers');
   if (existsSync(join(root, addonFile))) copy(root, target, addonFile);
 }

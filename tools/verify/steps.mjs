@@ -1,5 +1,7 @@
 /** The steps of `npm run verify` after `npm test`. Each is one command that must end with 0. */
 import { npmCommand, root } from '../bootstrap/paths.mjs';
+import { toolchainOf } from '../kernels/build.mjs';
+import { TARGETS } from '../kernels/targets.mjs';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -50,6 +52,18 @@ const COVERAGE = {
   echo: true,
 };
 
+/** KERNELS-K6. The bundle takes what these have compiled. */
+const COMPILE_MATRIX = TARGETS.map((target) => ({
+  name: `kernels for ${target.name}`,
+  command: node('tools/kernels.mjs', '--target', target.name, '--check'),
+  fix: 'every kernel must compile, those of matrices and attention without a spill',
+  echo: true,
+  skip() {
+    const found = toolchainOf(target);
+    return typeof found === 'string' ? found : undefined;
+  },
+}));
+
 /**
  * `fix` says what to do when the step fails; `skip` gives a reason when this machine cannot run
  * it. `limitMs` ends a step that hangs. With `echo` its output is shown also when it passes.
@@ -83,6 +97,7 @@ export const steps = (published) => [
     command: node('tools/verify/packed-check.mjs'),
     fix: 'declare what is imported, ship what is exported',
   },
+  ...COMPILE_MATRIX,
   {
     name: 'bundle',
     command: node('tools/bundle.mjs', '--out', '.bootstrap/bundle.tar.gz'),

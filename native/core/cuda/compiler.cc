@@ -59,8 +59,19 @@ void openBuiltins(const Api& api, const std::string& folder) {
   openLibrary(folder, {name.c_str()});
 }
 
-std::optional<Api> findCompiler(const Platform& platform, const std::string& folder) {
-  Finder find{openLibrary(folder, platform.compilers)};
+// A driver loads no code of a later major version, so the compiler of its own comes first.
+std::vector<const char*> compilersFor(const Platform& platform, int32_t driverVersion) {
+  const std::string own = ".so." + std::to_string(driverVersion / platform.major);
+  std::vector<const char*> names = platform.compilers;
+  std::stable_partition(names.begin(), names.end(), [&](const std::string& name) {
+    return name.find(own) != std::string::npos;
+  });
+  return names;
+}
+
+std::optional<Api> findCompiler(const Platform& platform, const std::string& folder,
+                                int32_t driverVersion) {
+  Finder find{openLibrary(folder, compilersFor(platform, driverVersion))};
   if (find.library == nullptr) return std::nullopt;
   Api api;
   const std::string prefix = platform.isCuda ? "nvrtc" : "hiprtc";
@@ -141,14 +152,21 @@ struct Program {
 
 }  // namespace
 
-bool hasCompiler(const Platform& platform, const std::string& folder) {
-  return findCompiler(platform, folder).has_value();
+bool hasCompiler(const Platform& platform, const std::string& folder, int32_t driverVersion) {
+  return findCompiler(platform, folder, driverVersion).has_value();
 }
 
 std::string compile(const Platform& platform, const std::string& folder, const Target& target,
                     const std::string& text) {
-  // A device is opened only where there is one, and libraries stay.
-  const Api api = findCompiler(platform, folder).value();
+  const std::optional<Api> found = findCompiler(platform, folder, target.driverVersion);
+  if (!found) {
+    throw Failure(Reason::codeRefused,
+                  target.device + ": the kernel was not compiled ahead of time for " +
+                      target.architecture + ", and there is no " + platform.compiler +
+                      ": add its training script with `npm run bundle -- --script FILE`, or name " +
+                      "the compiler's folder in " + platform.folderVariable);
+  }
+  const Api& api = *found;
   const std::string architecture =
       platform.isCuda ? cudaArchitectureOf(api, target) : hipArchitectureOf(target);
   const std::string option =

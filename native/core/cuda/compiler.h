@@ -19,10 +19,10 @@ struct Target {
 };
 
 // Whether there is one, with all its functions.
-bool hasCompiler(const Platform& platform, const std::string& folder);
+bool hasCompiler(const Platform& platform, const std::string& folder, int32_t driverVersion);
 
-// The code of a module. Refuses text that does not compile, with the compiler's log, and an
-// architecture that the compiler does not know.
+// The code of a module. Refuses text that does not compile, with the compiler's log, an
+// architecture that the compiler does not know, and everything where there is no compiler.
 std::string compile(const Platform& platform, const std::string& folder, const Target& target,
                     const std::string& text);
 

@@ -24,7 +24,7 @@ constexpr size_t kOldArchitectureAt = 396;
 
 class Driver {
  public:
-  Driver(const Platform& platform, const std::string& folder)
+  Driver(const Platform& platform, const std::string& folder, bool hasCode)
       : platform_(platform), folder_(folder), api_(findApi(platform, folder)) {
     if (!api_) return;
     api_->getVersion(&version_);
@@ -35,11 +35,11 @@ class Driver {
       isTooOld_ = true;
       count_ = 0;
     }
-    hasCompiler_ = count_ > 0 && hasCompiler(platform, folder);
+    hasKernels_ = count_ > 0 && (hasCode || hasCompiler(platform, folder, version_));
   }
 
   // Those that can have kernels.
-  int32_t count() const { return hasCompiler_ ? count_ : 0; }
+  int32_t count() const { return hasKernels_ ? count_ : 0; }
 
   device::Info infoOf(int32_t index) const {
     const DeviceId device = idOf(index);
@@ -76,7 +76,7 @@ class Driver {
                                 std::to_string(index) + ", it has " + std::to_string(count_));
     }
     device::Info info = infoOf(static_cast<int32_t>(index));
-    if (!hasCompiler_) {
+    if (!hasKernels_) {
       throw device::Failure(device::Reason::failed,
                             info.name + ", " + info.driver + ": there is no " + platform_.compiler +
                                 " to compile kernels, or it is too old: install it, or name its "
@@ -127,21 +127,22 @@ class Driver {
   int32_t version_ = 0;
   bool isTooOld_ = false;
   int32_t count_ = 0;
-  bool hasCompiler_ = false;
+  bool hasKernels_ = false;
 };
 
 }  // namespace
 
-std::vector<device::Info> devices(const Platform& platform, const std::string& folder) {
-  const Driver driver(platform, folder);
+std::vector<device::Info> devices(const Platform& platform, const std::string& folder,
+                                  bool hasCode) {
+  const Driver driver(platform, folder, hasCode);
   std::vector<device::Info> infos;
   for (int32_t index = 0; index < driver.count(); index++) infos.push_back(driver.infoOf(index));
   return infos;
 }
 
 std::unique_ptr<device::Device> open(const Platform& platform, const std::string& folder,
-                                     uint64_t index) {
-  return Driver(platform, folder).open(index);
+                                     uint64_t index, bool hasCode) {
+  return Driver(platform, folder, hasCode).open(index);
 }
 
 }  // namespace ganglion::cuda

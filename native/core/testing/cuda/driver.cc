@@ -98,6 +98,11 @@ bool fits(const std::string& architecture) {
 
 FUNCTION(cuInit, hipInit)(unsigned) { return statusOf("initialize"); }
 
+#ifndef FAKE_HIP
+// The real NVRTC 13 asks for the driver's cache, and crashes where there is no such function.
+FUNCTION(cuGetExportTable, )(const void**, const void*) { return kNotFound; }
+#endif
+
 FUNCTION(cuDriverGetVersion, hipDriverGetVersion)(int* version) {
 #ifdef FAKE_HIP
   *version = setting("version", 60'300'042);

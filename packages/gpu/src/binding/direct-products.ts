@@ -61,7 +61,7 @@ function isSameSize(a: ProductSize, b: ProductSize): boolean {
     a.transposeA === b.transposeA && a.transposeB === b.transposeB;
 }
 
-function programOf({ m, n, k, transposeA, transposeB }: ProductSize): Program {
+export function programOf({ m, n, k, transposeA, transposeB }: ProductSize): Program {
   return {
     values: [
       { shape: transposeA ? [k, m] : [m, k], dtype: 'f32', role: 'input' },

@@ -9,7 +9,7 @@ import { elementIndex, groupsFor, ITEMS } from '../lowering/step.js';
 /** The additions of a group (COLLECTIVES-2): a row of memory for each rank, and their sum. */
 
 /** sum(count) = the tree over rows(worldSize,count). */
-function rankSumKernel(worldSize: number): Kernel {
+export function rankSumKernel(worldSize: number): Kernel {
   return defineKernel({
     name: 'rankSum',
     workgroup: [ITEMS],

@@ -82,7 +82,7 @@ const SEARCHERS = 256;
  * Writes how many rows there are from the first on whose label is neither in range nor `ignored`,
  * 0 where there is none.
  */
-function findLabel(): Kernel {
+export function findLabel(): Kernel {
   const buffers = { labels: { type: 'i32' }, found: { type: 'u32', access: 'write' } } as const;
   const uniforms = { rows: 'u32', count: 'u32', ignored: 'i32' } as const;
   const shared = { rowsLeft: { type: 'u32', length: SEARCHERS } } as const;

@@ -30,14 +30,10 @@ export type { AdamwOptions, SgdOptions } from './hyper.js';
 export { defineOperation } from './operation.js';
 export type { Operation, OperationDefinition, OperationGradient } from './operation.js';
 export { operandsOf, type Operands } from './operands.js';
+export type { Precision } from './precision.js';
 export { hashProgram } from './program-hash.js';
 export {
-  additionsToRoot,
-  additionsWithin,
-  MAX_SHARDS,
-  shardEdges,
-  shardsOfWorker,
-  subtreesOf,
+  additionsToRoot, additionsWithin, MAX_SHARDS, shardEdges, shardsOfWorker, subtreesOf,
 } from './reduction-tree.js';
 export type { TreeAddition, TreeNode } from './reduction-tree.js';
 export { recordSegment } from './segment.js';

@@ -2,6 +2,20 @@ import type { DType, Op, Program, ValueId } from './contract.js';
 
 /** Programs whose products read their factors in another dtype. Values keep their ids. */
 
+/** The dtype in which products and attention read their factors. */
+export type Precision = 'f32' | 'bf16';
+
+/**
+ * Mixed precision (Micikevicius et al. 2018; Kalamkar et al. 2019): with 'bf16' the factors of
+ * `matmul`, `shardMatmul`, `attention` and its gradient are rounded. Their sums and results, and
+ * all other operations, stay f32. bf16 has the exponents of f32, so no loss is scaled.
+ */
+export function autocast(program: Program, precision: Precision): Program {
+  if (precision === 'f32') return program;
+  return castFactors(program, precision, (op, cast) =>
+    op.kind === 'matmul' ? { ...op, a: cast(op.a), b: cast(op.b) } : replaceWidenable(op, cast));
+}
+
 /** `op` with other factors, where it is one whose bf16 factors mean the same numbers in f32. */
 export function replaceWidenable(op: Op, replace: (factor: ValueId) => ValueId): Op {
   if (op.kind === 'shardMatmul') return { ...op, a: replace(op.a), b: replace(op.b) };

@@ -4,6 +4,8 @@ import { GpuError } from './errors.js';
 import { element, expression } from './expression.js';
 import { fuseMaps } from './fuse-maps.js';
 import { sumShards } from './gradients.js';
+import type { Precision } from './precision.js';
+import { autocast } from './precision.js';
 import type { TreeNode } from './reduction-tree.js';
 import { subtreesOf } from './reduction-tree.js';
 import type { ParameterNumbers } from './segment-replay.js';
@@ -49,6 +51,8 @@ export interface StageOptions {
   readonly firstShard: number;
   /** Of the numbers that dropouts draw. @default 0 */
   readonly seed?: number;
+  /** Of the factors of products and attention, forward and backward. @default 'f32' */
+  readonly precision?: Precision;
 }
 
 /** A linked program and which value of it is what. All values but parameters are bound once. */
@@ -91,7 +95,7 @@ export function linkStage(options: StageOptions): Stage {
   const gradients = tape.gradients({ losses, of: parameters, edges, sum })
     .map((gradient) => deliver(tape, gradient, nodes, firstShard));
   return {
-    program: fuseMaps(tape.program()),
+    program: autocast(fuseMaps(tape.program()), options.precision ?? 'f32'),
     x: x.id,
     labels: labels.id,
     ...(batchLabels === undefined ? {} : { batchLabels: batchLabels.id }),
@@ -136,6 +140,7 @@ export function linkForward(options: {
   readonly segments: readonly Segment[];
   readonly parameterNumbers?: ParameterNumbers;
   readonly rows: number;
+  readonly precision?: Precision;
 }): ForwardStage {
   const tape = createTape();
   const x = inputOf(tape, options.segments, options.rows);
@@ -144,7 +149,7 @@ export function linkForward(options: {
   tape.output(logits);
   const argmax = tape.output(tape.argmax(logits));
   return {
-    program: fuseMaps(tape.program()),
+    program: autocast(fuseMaps(tape.program()), options.precision ?? 'f32'),
     x: x.id,
     parameters: parameters.map(({ id }) => id),
     logits: logits.id,

@@ -3,6 +3,7 @@
  * machine that imports the script; its hash names it in manifests.
  */
 import { MAX_SHARDS } from '@ganglion/gpu';
+import type { Precision } from '@ganglion/gpu';
 
 import type { Dataset } from '../contract.js';
 import { AppError } from '../errors.js';
@@ -32,6 +33,12 @@ export interface TrainingOptions {
    * @default 1
    */
   readonly seed?: number;
+  /**
+   * With 'bf16', matrix products and attention round their factors to it, forward and backward.
+   * Sums, parameters, gradients and the optimiser's state stay f32. Part of the hash.
+   * @default 'f32'
+   */
+  readonly precision?: Precision;
 }
 
 /** `TrainingOptions` with every default set. */
@@ -40,15 +47,15 @@ export type TrainingDefinition = Readonly<Required<TrainingOptions>> & {
 };
 
 /** Defaults of `TrainingOptions`. */
-export const trainingDefaults: Readonly<Pick<TrainingDefinition, 'shards' | 'seed'>> =
-  Object.freeze({ shards: 4, seed: 1 });
+export const trainingDefaults: Readonly<Pick<TrainingDefinition, 'shards' | 'seed' | 'precision'>> =
+  Object.freeze({ shards: 4, seed: 1, precision: 'f32' });
 
 /** Samples of one step at most. */
 export const BATCH_MAX = 65_536;
 export const EPOCHS_MAX = 1_000_000;
 
 const KEYS: readonly string[] = Object.freeze([
-  'model', 'loss', 'optimizer', 'data', 'batch', 'epochs', 'shards', 'seed',
+  'model', 'loss', 'optimizer', 'data', 'batch', 'epochs', 'shards', 'seed', 'precision',
 ]);
 
 /** @throws AppError APP_OPTION_INVALID naming the option, its value and the limit. */
@@ -59,13 +66,17 @@ export function defineTraining(options: TrainingOptions): TrainingDefinition {
     throw new AppError('APP_OPTION_INVALID', `defineTraining needs the option ${key}`);
   }
   const resolved = { ...trainingDefaults, ...options };
-  const { batch, epochs, shards, seed, data } = resolved;
+  const { batch, epochs, shards, seed, precision, data } = resolved;
   requireInteger('batch', batch, { min: 1, max: BATCH_MAX });
   requireInteger('epochs', epochs, { min: 1, max: EPOCHS_MAX });
   requireInteger('shards', shards, { min: 1, max: MAX_SHARDS });
   requireInteger('seed', seed, { min: 0, max: Number.MAX_SAFE_INTEGER });
   if (!Number.isInteger(Math.log2(shards))) {
     throw new AppError('APP_OPTION_INVALID', `shards is ${shards}, it must be a power of two`);
+  }
+  if (precision !== 'f32' && precision !== 'bf16') {
+    const message = `precision is ${String(precision)}, it must be f32 or bf16`;
+    throw new AppError('APP_OPTION_INVALID', message);
   }
   const training = data.count - data.heldOut;
   if (batch > training) {

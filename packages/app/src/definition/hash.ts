@@ -9,7 +9,7 @@ import type { Network } from './network.js';
  * run may be resumed for more of them. So are checkpoints of layers, which change no bits.
  */
 export function hashDefinition(definition: TrainingDefinition, network: Network): string {
-  const { loss, optimizer, data, batch, shards, seed } = definition;
+  const { loss, optimizer, data, batch, shards, seed, precision } = definition;
   const { description, sampleShape, elements, labelShape, classes, count, heldOut } = data;
   const text = canonical({
     format: 1,
@@ -23,6 +23,8 @@ export function hashDefinition(definition: TrainingDefinition, network: Network)
     batch,
     shards,
     seed,
+    // Absent for f32, so that checkpoints from before there was a choice can be resumed.
+    precision: precision === 'f32' ? undefined : precision,
   });
   return createHash('sha256').update(text).digest('hex');
 }

@@ -86,6 +86,7 @@ export const DRAWS_WIDTH = 2;
 /** Steps whose mean losses are kept. */
 export const LOSSES_KEPT = 16_384;
 const ALIGN_BYTES = 64;
+const WIDE = 'f32' as const;
 
 /** @throws AppError APP_RUN_TOO_LARGE if one arena cannot hold it. */
 export function planMemory(needs: MemoryNeeds): {
@@ -169,9 +170,13 @@ function valueBytes(program: Program, value: number): number {
   return spec === undefined ? 0 : byteLength(spec.shape, spec.dtype);
 }
 
-/** Bytes of a program's temporaries if none shared memory: at least what a backend takes. */
+/**
+ * Bytes of a program's temporaries if none shared memory, and those of bf16 were widened too: at
+ * least what a backend takes.
+ */
 function temporaryBytes({ values }: Program): number {
   return values
     .filter(({ role, part }) => role === 'temporary' && part === undefined)
+    .flatMap((value) => (value.dtype === 'bf16' ? [value, { ...value, dtype: WIDE }] : [value]))
     .reduce((bytes, { shape, dtype }) => bytes + alignUp(byteLength(shape, dtype)), 0);
 }

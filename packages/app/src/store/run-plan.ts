@@ -34,7 +34,7 @@ export interface RunPlan {
  */
 export function planRun(definition: TrainingDefinition, workers: number): RunPlan {
   const network = recordNetwork(definition);
-  const { loss, optimizer, data, batch, shards, epochs, seed } = definition;
+  const { loss, optimizer, data, batch, shards, epochs, seed, precision } = definition;
   const parameterSizes = network.parameters.map(({ size }) => size);
   const { classes, count, heldOut } = data;
   const kernels = busyKernels(workers, shards);
@@ -42,7 +42,7 @@ export function planRun(definition: TrainingDefinition, workers: number): RunPla
   const { shared } = network;
   const shape = {
     loss, optimizer, batch, shards, parameterSizes, seed, heldOut, labelsPerSample: labels, shared,
-    kernels,
+    kernels, precision,
   };
   const programs = linkRun(network.segments, shape);
   const sampleSize = data.sampleShape.reduce((size, extent) => size * extent, 1);

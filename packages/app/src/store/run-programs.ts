@@ -6,7 +6,7 @@ import {
   adamwProgram, linkForward, linkStage, sgdProgram, shardEdges, shardsOfWorker, subtreesOf,
 } from '@ganglion/gpu';
 import type {
-  ForwardStage, ParameterNumbers, Segment, Stage, StageLoss, Update,
+  ForwardStage, ParameterNumbers, Precision, Segment, Stage, StageLoss, Update,
 } from '@ganglion/gpu';
 
 import type { Loss, Optimizer } from '../definition/optimizers.js';
@@ -21,6 +21,7 @@ export interface RunShape {
   readonly parameterSizes: readonly number[];
   /** Of the numbers that dropouts draw. */
   readonly seed: number;
+  readonly precision: Precision;
   readonly heldOut: number;
   readonly labelsPerSample: number;
   /** For each layer the indices of its parameters. */
@@ -78,7 +79,7 @@ type StagePart = Pick<KernelPrograms, 'rows' | 'stage' | 'gradientOutputs'>;
 
 function linkKernelStage(
   segments: readonly Segment[],
-  { batch, shards, kernels, loss, labelsPerSample, shared, seed }: RunShape,
+  { batch, shards, kernels, loss, labelsPerSample, shared, seed, precision }: RunShape,
   kernel: number,
 ): StagePart {
   const edges = shardEdges(batch, shards);
@@ -91,6 +92,7 @@ function linkKernelStage(
     edges: edges.slice(first, end + 1).map((edge) => edge - firstRow),
     firstShard: first,
     seed,
+    precision,
   });
   const outputs = new Set(stage.gradients.flat().map(({ value }) => value));
   return {
@@ -136,7 +138,7 @@ const CHUNKS_MAX = 64;
 
 function forwardChunks(
   segments: readonly Segment[],
-  { heldOut, shared }: RunShape,
+  { heldOut, shared, precision }: RunShape,
 ): readonly Chunk[] {
   const rows = Math.max(CHUNK_ROWS_MIN, Math.ceil(heldOut / CHUNKS_MAX));
   const linked = new Map<number, ForwardStage>();
@@ -145,7 +147,7 @@ function forwardChunks(
     const end = Math.min(first + rows, heldOut);
     const count = end - first;
     const forward = linked.get(count) ??
-      linkForward({ segments, parameterNumbers: shared, rows: count });
+      linkForward({ segments, parameterNumbers: shared, rows: count, precision });
     linked.set(count, forward);
     chunks.push({ first, end, forward });
   }

@@ -3,7 +3,7 @@ export { KernelActor } from './devices/kernel-actor.js';
 export type { KernelArguments } from './devices/kernel-actor.js';
 export type { BackendName } from './devices/open-backend.js';
 export type {
-  Bindings, CopyRequest, KernelInfo, LaunchRequest, LoadedProgram, LoadRequest,
+  Bindings, CopyRequest, KernelInfo, LaunchRequest, LoadedProgram, LoadRequest, ResidentBuffer,
 } from './devices/device-context.js';
 export type { GpuRef } from './contract/gpu-ref.js';
 

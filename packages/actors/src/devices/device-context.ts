@@ -11,8 +11,17 @@ import type { GpuRef } from '../contract/gpu-ref.js';
 import { Owners } from './owners.js';
 import type { Monitors } from './owners.js';
 
+/**
+ * Memory of the device under a number of the caller's choice. The first `load` that binds it
+ * allocates it, and it ends with the context: a caller that was restarted finds it again.
+ */
+export interface ResidentBuffer {
+  readonly resident: number;
+  readonly sizeBytes: number;
+}
+
 /** Where each value of a program lies; null for a temporary. */
-export type Bindings = readonly (Block | null)[];
+export type Bindings = readonly (Block | ResidentBuffer | null)[];
 
 /** A program to load under a number. Loading under the same number replaces. */
 export interface LoadRequest {
@@ -35,7 +44,7 @@ export interface LaunchRequest {
 
 /** Device memory and as many bytes of an arena, to copy from one to the other. */
 export interface CopyRequest {
-  readonly buffer: GpuRef;
+  readonly buffer: GpuRef | ResidentBuffer;
   readonly block: Block;
 }
 
@@ -68,6 +77,7 @@ export class DeviceContext {
   readonly #parts: ContextParts;
   readonly #programs = new Map<number, Loaded>();
   readonly #wrapped = new Map<string, Slot>();
+  readonly #resident = new Map<number, Slot>();
   readonly owners: Owners = new Owners();
 
   constructor(parts: ContextParts) {
@@ -99,11 +109,11 @@ export class DeviceContext {
   }
 
   write({ buffer, block }: CopyRequest): void {
-    this.#backend.write(this.#slotIn(buffer), this.#bytesOf(block));
+    this.#backend.write(this.#slotOf(buffer), this.#bytesOf(block));
   }
 
   read({ buffer, block }: CopyRequest): void {
-    this.#backend.read(this.#slotIn(buffer), this.#bytesOf(block));
+    this.#backend.read(this.#slotOf(buffer), this.#bytesOf(block));
   }
 
   load({ id, program, bindings }: LoadRequest): LoadedProgram {
@@ -162,6 +172,13 @@ export class DeviceContext {
     this.#backend.synchronize();
   }
 
+  #slotOf(buffer: GpuRef | ResidentBuffer): Slot {
+    if (!('resident' in buffer)) return this.#slotIn(buffer);
+    const slot = this.#resident.get(buffer.resident);
+    if (slot !== undefined) return slot;
+    throw new GpuError('GPU_STALE_SLOT', `no load has bound resident buffer ${buffer.resident}`);
+  }
+
   /** LOSS-4. */
   #slotIn({ device: { id, behaviour }, generation, pointer }: GpuRef): Slot {
     const own = this.#parts;
@@ -176,8 +193,13 @@ export class DeviceContext {
   }
 
   /** One slot for each place, however many bindings name it. */
-  #slotAt(block: Block | null): Slot {
+  #slotAt(block: Bindings[number]): Slot {
     if (block === null) return 0;
+    if ('resident' in block) {
+      const slot = this.#resident.get(block.resident) ?? this.#backend.allocate(block.sizeBytes);
+      this.#resident.set(block.resident, slot);
+      return slot;
+    }
     const key = `${block.arena}:${block.offset}:${block.sizeBytes}:${block.generation}`;
     const known = this.#wrapped.get(key);
     if (known !== undefined) return known;

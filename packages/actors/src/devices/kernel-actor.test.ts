@@ -452,3 +452,22 @@ describe.each(['cuda', 'rocm'])('deviceSupervisor on a fake of %s', (name) => {
     expect(await quadrupled(bench, bench.other)).toEqual([4, 8, 12, 16]);
   });
 });
+
+it('LOSS-4: a resident buffer outlives loads, and not its context', async () => {
+  const { run, kernel, restarted } =
+    await setUp({ call: 'launch', at: 2, code: 'GPU_DEVICE_LOST' });
+  const [x, y] = [{ resident: 1, sizeBytes: 16 }, { resident: 2, sizeBytes: 16 }];
+  const bound = { id: 0, program: DOUBLE, bindings: [[x, y]] };
+  const back = { buffer: y, block: block(0, 16) };
+  floats.set([1, 2, 3, 4]);
+  resultOf(await run(kernel.ask.load(bound)));
+  resultOf(await run(kernel.ask.write({ ...back, buffer: x })));
+  resultOf(await run(kernel.ask.load(bound)));
+  await run(kernel.ask.run({ program: 0, bindings: 0 }));
+  resultOf(await run(kernel.ask.read(back)));
+  expect([...floats.subarray(0, 4)]).toEqual([2, 4, 6, 8]);
+  await expect(run(kernel.ask.run({ program: 0, bindings: 0 })))
+    .rejects.toMatchObject({ code: 'ACTORS_RESTARTED' });
+  await restarted(kernel, 2);
+  expect(await run(kernel.ask.read(back))).toMatchObject({ refused: { code: 'GPU_STALE_SLOT' } });
+});

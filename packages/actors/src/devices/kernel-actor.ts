@@ -7,7 +7,8 @@
  * LOSS-2: a device that was lost or has failed is answered in the same way, and ends the actor;
  *   the cause is in the text of the exit.
  * LOSS-3: `run` and `unload` answer a number, without room for a cause. There every refusal is
- *   an exit. What `run` runs works in arenas, which outlive contexts.
+ *   an exit. What `run` runs works in arenas, which outlive contexts, and in resident buffers,
+ *   which do not.
  * LOSS-4: context n is that of incarnation n. Memory of another context, or of another device,
  *   is refused with GPU_STALE_SLOT, and nothing is read or written.
  * LOSS-5: every start makes a new context, by the same factory. Where there is no device the

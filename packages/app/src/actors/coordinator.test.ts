@@ -1,13 +1,15 @@
 import { ActorsError } from '@ganglion/actors';
-import type { LoadRequest, Refusal } from '@ganglion/actors/devices';
+import type { Answer, Bindings, CopyRequest, LoadRequest, Refusal } from '@ganglion/actors/devices';
 import { cpu } from '@ganglion/gpu';
 import type { Backend, Executable, Slot } from '@ganglion/gpu/contract';
-import { createAllocator, createHostArena } from '@ganglion/memory';
+import { blockBytes, createAllocator, createHostArena } from '@ganglion/memory';
 import type { HostArena } from '@ganglion/memory';
 import { describe, expect, it } from 'vitest';
 
+import type { TrainingDefinition } from '../definition/definition.js';
 import { AppError } from '../errors.js';
 import { small } from '../fixtures/small.js';
+import { tinyGpt } from '../fixtures/tiny-gpt.js';
 import { SampleOrder } from '../sample-order.js';
 import { fillBatch } from '../store/batch.js';
 import { dataMemory } from '../store/data-memory.js';
@@ -25,26 +27,34 @@ class FakeKernel implements KernelPeer {
   runs: number[] = [];
   /** Called before each run; what it throws is the run's failure. */
   onRun: (program: number, count: number) => void = () => undefined;
+  /** Called before it does anything that it is asked. */
+  onAsk: (message: keyof KernelPeer['ask']) => void = () => undefined;
   /** What the next loads are refused with. */
   readonly refusals: Refusal[] = [];
   readonly #backend: Backend;
   readonly #programs = new Map<number, [Executable, readonly (readonly Slot[])[]]>();
+  readonly #resident = new Map<number, Slot>();
+  readonly #arena: HostArena;
 
-  constructor(backend: Backend) {
+  constructor(backend: Backend, arena: HostArena) {
+    this.#arena = arena;
     this.#backend = backend;
   }
 
   readonly ask: KernelPeer['ask'] = {
+    write: async (request) => this.#copy('write', request),
+    read: async (request) => this.#copy('read', request),
     load: async ({ id, program, bindings }: LoadRequest) => {
+      this.onAsk('load');
       const refused = this.refusals.shift();
       if (refused !== undefined) return { refused };
       this.loads += 1;
-      const slots = bindings.map((set) =>
-        set.map((block) => (block === null ? -1 : this.#backend.wrap(block))));
+      const slots = bindings.map((set) => set.map((place) => this.#slotAt(place)));
       this.#programs.set(id, [this.#backend.compile(program), slots]);
       return { result: undefined };
     },
     run: async ({ program, bindings }) => {
+      this.onAsk('run');
       this.runs.push(program);
       this.onRun(program, this.runs.length);
       const [executable, slots] = this.#programs.get(program) ?? [];
@@ -54,10 +64,26 @@ class FakeKernel implements KernelPeer {
     },
   };
 
-  /** A restart: the programs are gone. */
+  /** A restart: programs and buffers are gone. */
   restart(): void {
     this.incarnation += 1;
     this.#programs.clear();
+    this.#resident.clear();
+  }
+
+  #slotAt(place: Bindings[number]): Slot {
+    if (place === null) return -1;
+    if (!('resident' in place)) return this.#backend.wrap(place);
+    const slot = this.#resident.get(place.resident) ?? this.#backend.allocate(place.sizeBytes);
+    this.#resident.set(place.resident, slot);
+    return slot;
+  }
+
+  #copy(direction: 'write' | 'read', { buffer, block }: CopyRequest): Answer<void> {
+    this.onAsk(direction);
+    const slot = 'resident' in buffer ? this.#resident.get(buffer.resident) : undefined;
+    if (slot === undefined) return { refused: { code: 'GPU_STALE_SLOT', message: 'not bound' } };
+    return { result: this.#backend[direction](slot, blockBytes(this.#arena, block)) };
   }
 }
 
@@ -91,16 +117,16 @@ function backendOf(arena: HostArena, offset: number, sizeBytes: number): Backend
   return cpu()({ arenas: [arena], allocator: createAllocator({ arena, offset, sizeBytes }) });
 }
 
-async function setUp(): Promise<Stage> {
-  const plan = planRun(small, 2);
+async function setUp(definition: TrainingDefinition = small, hostMemory = true): Promise<Stage> {
+  const plan = planRun(definition, hostMemory ? 2 : 1, { hostMemory });
   const arena = createHostArena({ id: 0, sizeBytes: plan.sizeBytes });
   const store = Store.create(arena, plan.blocks, 0);
-  await small.data.load(dataMemory(store), { module: '' });
-  fillInitialWeights(store, plan.network.parameters, small.seed);
-  const { seed, batch } = small;
+  await definition.data.load(dataMemory(store), { module: '' });
+  fillInitialWeights(store, plan.network.parameters, definition.seed);
+  const { seed, batch } = definition;
   const order = new SampleOrder({ seed, batch, training: plan.sizes.training });
   const kernels = plan.blocks.kernels.map(({ device }) =>
-    new FakeKernel(backendOf(arena, device.offset, device.sizeBytes)));
+    new FakeKernel(backendOf(arena, device.offset, device.sizeBytes), arena));
   const layers = plan.network.segments.map((segment) => new FakeLayer(segment));
   const loader = {
     ask: {
@@ -133,6 +159,13 @@ describe('coordinator', () => {
     const expected = await referenceRun({ definition: small, kernels: 1, steps: 5 });
     expect(store.weightsHash()).toBe(expected.weightsHash);
     expect([1, 2, 3, 4, 5].map((step) => store.lossOf(step))).toEqual(expected.losses);
+  });
+
+  it('the loss of a step is the mean over all labels of all samples', async () => {
+    const { coordinator, peers, store } = await setUp(tinyGpt);
+    await coordinator.advance(peers, 1, always);
+    const { losses } = await referenceRun({ definition: tinyGpt, kernels: 1, steps: 1 });
+    expect([store.lossOf(1)]).toEqual(losses);
   });
 
   it('STORE-3: keeps the losses of steps that an earlier incarnation took', async () => {
@@ -253,5 +286,85 @@ describe('coordinator', () => {
       right: Math.round(accuracy * 300), counted: 300,
     });
     expect(lost).toBe(true);
+  });
+});
+
+async function setUpResident(): Promise<Stage & { readonly kernel: FakeKernel }> {
+  const stage = await setUp(small, false);
+  return { ...stage, kernel: stage.kernels[0] as FakeKernel };
+}
+
+/** What the kernel actor is asked from now on. */
+function record(kernel: FakeKernel): string[] {
+  const asked: string[] = [];
+  kernel.onAsk = (message) => void asked.push(message);
+  return asked;
+}
+
+function withoutRepeats(asked: readonly string[]): readonly string[] {
+  return asked.filter((message, at) => message !== asked[at - 1]);
+}
+
+describe('coordinator of a resident run', () => {
+  it('RESIDENT-1, STORE-4: copies the state there once, and back after each advance', async () => {
+    const { coordinator, peers, store, kernel } = await setUpResident();
+    const asked = record(kernel);
+    for (const to of [2, 5, 9]) {
+      await coordinator.advance(peers, to, always);
+      expect([store.committed, store.weightsHash()]).toEqual([to, await expectedHash(to)]);
+    }
+    expect(withoutRepeats(asked).join(' ')).toBe('load write run read run read run read');
+  });
+
+  it.each(['failed', 'replaced', 'optimizer'] as const)(
+    'RESIDENT-2, NUMERICS-N7: no bit depends on the message at which an actor is lost: %s',
+    { tags: 'long' },
+    async (loss) => {
+      const expected = await referenceRun({ definition: small, kernels: 1, steps: 2 });
+      let asks = Infinity;
+      for (let lostAt = 1; lostAt <= asks; lostAt += 1) {
+        const { coordinator, successor, peers, store, kernel } = await setUpResident();
+        asks = 0;
+        kernel.onAsk = () => {
+          asks += 1;
+          if (asks !== lostAt || loss === 'optimizer') return;
+          kernel.restart();
+          if (loss === 'failed') restarted();
+        };
+        await coordinator.advance(peers, 2, () => loss !== 'optimizer' || asks < lostAt);
+        await successor().advance(peers, 2, always);
+        expect(store.weightsHash(), `message ${lostAt}`).toBe(expected.weightsHash);
+        expect([store.lossOf(1), store.lossOf(2)]).toEqual(expected.losses);
+      }
+      expect(asks).toBeGreaterThan(20);
+    },
+  );
+
+  it('RESIDENT-1: goes back to the committed step when the context outlives a loss', async () => {
+    const { coordinator, peers, store, kernel } = await setUpResident();
+    kernel.onRun = (_, count) => (count === 7 ? restarted() : undefined);
+    expect(await coordinator.advance(peers, 5, always)).toMatchObject({ step: 5, redone: 1 });
+    expect(store.weightsHash()).toBe(await expectedHash(5));
+  });
+
+  it('RESIDENT-2: commits nothing of a context that was given programs and no state', async () => {
+    const { coordinator, peers, store, kernel, layers } = await setUpResident();
+    const [layer] = layers as [FakeLayer];
+    // The last step links again, and the kernel actor is replaced as it is given the programs.
+    kernel.onRun = () => void (layer.incarnation = 2);
+    kernel.onAsk = (message) => {
+      if (message === 'load' && kernel.incarnation < layer.incarnation) kernel.restart();
+    };
+    expect(await coordinator.advance(peers, 2, always)).toMatchObject({ step: 2, redone: 1 });
+    expect(store.weightsHash()).toBe(await expectedHash(2));
+  });
+
+  it('RESIDENT-1: predicts with the committed weights in a new context', async () => {
+    const { coordinator, peers, store, kernel } = await setUpResident();
+    await coordinator.advance(peers, 4, always);
+    kernel.restart();
+    await coordinator.evaluate(peers, always);
+    const { predictions } = await referenceRun({ definition: small, kernels: 1, steps: 4 });
+    expect([...store.i32(store.blocks.predictions)]).toEqual(predictions);
   });
 });

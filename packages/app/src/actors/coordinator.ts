@@ -4,6 +4,7 @@
  *
  * COORDINATOR-1: a step that lost an actor is done again from the committed generation; every
  *   message of the lost attempt has been answered before, so nothing of it is still being written.
+ *   A resident run commits the steps of one `advance` together, and does them again together.
  * COORDINATOR-2: an incarnation that has ended sends nothing after its successor has started.
  * COORDINATOR-3: a step is run only with the segments of the layer actors' incarnations of now
  *   (NUMERICS-N8).
@@ -25,11 +26,12 @@ import { hyperOf } from '../store/hyper.js';
 import { linkRun } from '../store/run-programs.js';
 import type { RunShape } from '../store/run-programs.js';
 import type { Store } from '../store/store.js';
+import { ContextLost, placeOf, ResidentState } from './resident-state.js';
+import type { CopyPeer } from './resident-state.js';
 
 /** What a step needs of a ref to a kernel actor. */
-export interface KernelPeer {
-  readonly incarnation: number;
-  readonly ask: {
+export interface KernelPeer extends CopyPeer {
+  readonly ask: CopyPeer['ask'] & {
     load(request: LoadRequest): Promise<Answer<unknown>>;
     run(request: { readonly program: number; readonly bindings: number }): Promise<number>;
   };
@@ -68,7 +70,7 @@ export interface Advance {
   readonly step: number;
   /** Times that layer actors' segments were linked. */
   readonly linked: number;
-  /** Steps that were done again after an actor was lost. */
+  /** Times that steps were done again after an actor was lost. */
   readonly redone: number;
 }
 
@@ -101,6 +103,7 @@ export class Coordinator {
   readonly #store: Store;
   readonly #options: CoordinatorOptions;
   readonly #edges: readonly number[];
+  readonly #resident: ResidentState | undefined;
   #loaded: Loaded | undefined;
   #prefetch: Prefetch | undefined;
   #linked = 0;
@@ -111,6 +114,8 @@ export class Coordinator {
     this.#options = options;
     const { batch, shards, labelsPerSample } = options.shape;
     this.#edges = shardEdges(batch, shards).map((edge) => edge * labelsPerSample);
+    const { resident } = store.blocks;
+    this.#resident = resident && new ResidentState(store, resident);
   }
 
   /**
@@ -122,7 +127,9 @@ export class Coordinator {
     this.#redone = 0;
     while (this.#store.committed < to && isCurrent()) {
       const step = this.#store.committed;
-      await this.#retry(step, isCurrent, () => this.#step(peers, step, to, isCurrent));
+      await this.#retry(step, isCurrent, () => this.#resident === undefined
+        ? this.#step(peers, step, to, isCurrent)
+        : this.#residentSteps(this.#resident, peers, to, isCurrent));
     }
     const { committed } = this.#store;
     return { step: committed, linked: this.#linked, redone: this.#redone };
@@ -131,7 +138,7 @@ export class Coordinator {
   /** Predicts the held-out labels with the committed parameters. */
   async evaluate(peers: Peers, isCurrent: () => boolean): Promise<Score> {
     const step = this.#store.committed;
-    await this.#retry(step, isCurrent, () => this.#predict(peers, step));
+    await this.#retry(step, isCurrent, () => this.#predict(peers, step, isCurrent));
     const { data, predictions } = this.#store.blocks;
     const { training, labelsPerSample } = this.#options.sizes;
     const labels = this.#store.i32(data.labels).subarray(training * labelsPerSample);
@@ -159,6 +166,24 @@ export class Coordinator {
     }
   }
 
+  async #residentSteps(
+    resident: ResidentState,
+    peers: Peers,
+    to: number,
+    isCurrent: () => boolean,
+  ): Promise<void> {
+    const kernel = kernelOf(peers, 0);
+    const from = this.#store.committed;
+    await this.#load(peers);
+    await resident.restore(kernel, isCurrent);
+    for (let step = from; step < to && isCurrent(); step += 1) {
+      resident.beginStep(kernel);
+      await this.#step(peers, step, to, isCurrent);
+    }
+    await resident.commit(kernel, from, to, isCurrent);
+  }
+
+  /** Commits the step where its update writes the store. */
   async #step(
     peers: Peers,
     step: number,
@@ -166,7 +191,8 @@ export class Coordinator {
     isCurrent: () => boolean,
   ): Promise<void> {
     const store = this.#store;
-    const { optimizer, batch } = this.#options.shape;
+    const { optimizer } = this.#options.shape;
+    const writesStore = this.#resident === undefined;
     const parity = step % 2;
     const loaded = await this.#load(peers);
     await this.#fill(peers, step);
@@ -174,20 +200,21 @@ export class Coordinator {
     if (step + 1 < to) this.#prefetch = prefetch(peers, step + 1);
     store.f32(store.blocks.hyper).set(hyperOf(optimizer, step + 1));
     await runAll(peers, loaded, STAGE, parity);
-    const losses = store.f32(store.blocks.losses).subarray(0, batch);
-    const loss = meanLoss(losses, this.#edges);
+    const loss = meanLoss(store.f32(store.blocks.losses), this.#edges);
     if (!isCurrent()) return;
     await settleAll(loaded.kernels.map(async (_, kernel) => {
       await run(peers, loaded, kernel, UPDATE, parity);
-      if (isCurrent()) store.stamp(kernel, step + 1);
+      if (writesStore && isCurrent()) store.stamp(kernel, step + 1);
     }));
     if (!isCurrent()) return;
     store.keepLoss(step + 1, loss);
-    store.commit(step + 1);
+    if (writesStore) store.commit(step + 1);
   }
 
-  async #predict(peers: Peers, step: number): Promise<void> {
+  async #predict(peers: Peers, step: number, isCurrent: () => boolean): Promise<void> {
     const loaded = await this.#load(peers);
+    await this.#resident?.restore(kernelOf(peers, 0), isCurrent);
+    if (!isCurrent()) return;
     await settleAll(loaded.kernels.flatMap(({ chunks }, kernel) =>
       chunks.map((_, chunk) => run(peers, loaded, kernel, CHUNKS + chunk, step % 2))));
   }
@@ -212,13 +239,13 @@ export class Coordinator {
     }
     const { kernels, incarnations } = loaded;
     await settleAll(kernels.map(async (bound, kernel) => {
-      const actor = peers.kernels[kernel];
-      if (actor === undefined) throw new RangeError(`the run has no kernel actor ${kernel}`);
+      const actor = kernelOf(peers, kernel);
       const { incarnation } = actor;
       if (incarnations[kernel] === incarnation) return;
       const programs: readonly BoundProgram[] = [bound.stage, bound.update, ...bound.chunks];
       for (const [id, { program, bindings }] of programs.entries()) {
-        resultOf(await actor.ask.load({ id, program, bindings }));
+        const places = bindings.map((set) => set.map(placeOf));
+        resultOf(await actor.ask.load({ id, program, bindings: places }));
       }
       incarnations[kernel] = incarnation;
     }));
@@ -234,12 +261,15 @@ export class Coordinator {
   }
 }
 
-/** A kernel actor came back without its programs. */
-class ProgramsLost extends Error {}
+function kernelOf({ kernels }: Peers, kernel: number): KernelPeer {
+  const actor = kernels[kernel];
+  if (actor === undefined) throw new RangeError(`the run has no kernel actor ${kernel}`);
+  return actor;
+}
 
 /** An actor was lost and comes back, or came back. */
 function isLoss(error: unknown): boolean {
-  if (error instanceof ProgramsLost || endsContext(error)) return true;
+  if (error instanceof ContextLost || endsContext(error)) return true;
   return error instanceof ActorsError && error.code === 'ACTORS_RESTARTED';
 }
 
@@ -263,11 +293,9 @@ async function run(
   program: number,
   bindings: number,
 ): Promise<void> {
-  const actor = peers.kernels[kernel];
-  if (actor === undefined) throw new RangeError(`the run has no kernel actor ${kernel}`);
-  if ((await actor.ask.run({ program, bindings })) === RUN_DONE) return;
+  if ((await kernelOf(peers, kernel).ask.run({ program, bindings })) === RUN_DONE) return;
   loaded.incarnations[kernel] = 0;
-  throw new ProgramsLost();
+  throw new ContextLost();
 }
 
 /** Waits for all of them, then throws the first failure (COORDINATOR-1). */

@@ -3,7 +3,7 @@ import type { Block } from '@ganglion/memory';
 import type { Program } from '@ganglion/gpu/contract';
 
 import type { GenerationBlocks, StoreBlocks } from './memory-plan.js';
-import { DRAWS_WIDTH, RUN_ARENA } from './memory-plan.js';
+import { DRAWS_WIDTH } from './memory-plan.js';
 import type { Chunk, KernelPrograms, Range } from './run-programs.js';
 
 /** A value's memory; `null` for temporaries and parts, which have none to bind. */
@@ -38,9 +38,10 @@ export interface BindingSizes {
 export function bindKernel(
   all: readonly KernelPrograms[],
   kernel: number,
-  blocks: StoreBlocks,
+  planned: StoreBlocks,
   sizes: BindingSizes,
 ): BoundKernel {
+  const blocks = { ...planned, generations: planned.resident ?? planned.generations };
   const own = all[kernel];
   const memory = blocks.kernels[kernel];
   if (own === undefined || memory === undefined) throw new RangeError(`no kernel ${kernel}`);
@@ -158,6 +159,5 @@ function statesOf({ states }: GenerationBlocks, index: number): readonly Block[]
 /** Rows `first` to `end` of `block`, each of `width` words. */
 function part(block: Block, { first, end }: Range, width: number): Block {
   const offset = block.offset + 4 * first * width;
-  const { generation } = block;
-  return { arena: RUN_ARENA, offset, sizeBytes: 4 * (end - first) * width, generation };
+  return { ...block, offset, sizeBytes: 4 * (end - first) * width };
 }

@@ -11,7 +11,8 @@ type CommitFields = {
 
 /**
  * The commit record. `committed` is the number of steps taken, and its lowest bit the generation
- * that holds their result: one atomic store commits a step (NUMERICS-N7). It is followed by
+ * that holds their result: one atomic store commits a step (NUMERICS-N7). Its sign bit is no part
+ * of the number: where it is set, the other generation holds the result. The record is followed by
  * 2 × `writers` i32 stamps, by generation and then by writer: the step whose result that writer's
  * part of that generation holds.
  */

@@ -3,6 +3,8 @@
  * every actor as plain data. The run owns the memory; actors hold this description (KERNELS-M4).
  *
  * PLAN-1: blocks are 64-byte aligned and do not overlap.
+ * PLAN-2: a resident run has its gradients and logits, and two more generations, on the device
+ *   alone. Each such block is a buffer of its own there, and is bound whole.
  */
 import { ARENA_BYTES_MAX } from '@ganglion/memory';
 import type { Block } from '@ganglion/memory';
@@ -19,6 +21,8 @@ export interface GenerationBlocks {
   /** By state, then by parameter. */
   readonly states: readonly (readonly Block[])[];
 }
+
+export type Generations = readonly [GenerationBlocks, GenerationBlocks];
 
 /** Samples (rows, …sample) and labels (rows, …label) i32. */
 export interface SampleBlocks {
@@ -44,7 +48,9 @@ export interface KernelBlocks {
 /** Every block of a run. */
 export interface StoreBlocks {
   readonly commit: Block;
-  readonly generations: readonly [GenerationBlocks, GenerationBlocks];
+  readonly generations: Generations;
+  /** Those that programs are bound to instead, in a resident run. */
+  readonly resident?: Generations;
   /** Hyper vector of the optimiser, f32 (8). */
   readonly hyper: Block;
   readonly data: SampleBlocks;
@@ -73,10 +79,14 @@ export interface MemoryNeeds {
   readonly heldOut: number;
   readonly batch: number;
   readonly programs: readonly KernelPrograms[];
+  /** Whether the state stays on the device between steps; there is one kernel actor then. */
+  readonly isResident: boolean;
 }
 
 /** Id of the run's arena. */
 export const RUN_ARENA = 0;
+/** Stands for the device in a block that lies there; its offset tells it from the others. */
+export const DEVICE_ARENA = -1;
 
 /** Bytes of a backend's own memory beside the temporaries of its programs. */
 const DEVICE_SLACK_BYTES = 4 * 1_024 * 1_024;
@@ -93,7 +103,7 @@ export function planMemory(needs: MemoryNeeds): {
   readonly blocks: StoreBlocks;
   readonly sizeBytes: number;
 } {
-  const cursor = new Cursor();
+  const cursor = new Cursor(RUN_ARENA);
   const blocks = placeBlocks(cursor, needs);
   const { sizeBytes } = cursor;
   if (sizeBytes <= ARENA_BYTES_MAX) return { blocks, sizeBytes };
@@ -102,11 +112,21 @@ export function planMemory(needs: MemoryNeeds): {
   throw new AppError('APP_RUN_TOO_LARGE', message);
 }
 
+/** The blocks of a generation that have elements, in order. */
+export function blocksOf({ parameters, states }: GenerationBlocks): readonly Block[] {
+  return [...parameters, ...states.flat()].filter(({ sizeBytes }) => sizeBytes > 0);
+}
+
 class Cursor {
+  readonly arena: number;
   sizeBytes = 0;
 
+  constructor(arena: number) {
+    this.arena = arena;
+  }
+
   take(sizeBytes: number): Block {
-    const block = { arena: RUN_ARENA, offset: this.sizeBytes, sizeBytes, generation: 0 };
+    const block = { arena: this.arena, offset: this.sizeBytes, sizeBytes, generation: 0 };
     this.sizeBytes = alignUp(this.sizeBytes + Math.max(sizeBytes, 1));
     return block;
   }
@@ -122,11 +142,12 @@ function alignUp(bytes: number): number {
 
 function placeBlocks(cursor: Cursor, needs: MemoryNeeds): StoreBlocks {
   const { parameterSizes, states, sampleSize, count, heldOut, batch, programs } = needs;
-  const { labelsPerSample, classes } = needs;
-  const words = (sizes: readonly number[]): Block[] => sizes.map((size) => cursor.takeWords(size));
-  const generation = (): GenerationBlocks => ({
-    parameters: words(parameterSizes),
-    states: Array.from({ length: states }, () => words(parameterSizes)),
+  const { labelsPerSample, classes, isResident } = needs;
+  const device = isResident ? new Cursor(DEVICE_ARENA) : cursor;
+  const arrays = (from: Cursor): Block[] => parameterSizes.map((size) => from.takeWords(size));
+  const generation = (from: Cursor): GenerationBlocks => ({
+    parameters: arrays(from),
+    states: Array.from({ length: states }, () => arrays(from)),
   });
   const samples = (rows: number): SampleBlocks => ({
     samples: cursor.takeWords(rows * sampleSize),
@@ -136,33 +157,39 @@ function placeBlocks(cursor: Cursor, needs: MemoryNeeds): StoreBlocks {
     ({ ...samples(batch), draws: cursor.takeWords(batch * DRAWS_WIDTH) });
   return {
     commit: cursor.take(commitBytes(programs.length)),
-    generations: [generation(), generation()],
+    generations: [generation(cursor), generation(cursor)],
+    ...(isResident ? { resident: [generation(device), generation(device)] } : {}),
     hyper: cursor.takeWords(HYPER_ELEMENTS),
     data: samples(count),
     batches: [batchBlocks(), batchBlocks()],
     losses: cursor.takeWords(batch * labelsPerSample),
     stepLosses: cursor.takeWords(LOSSES_KEPT),
-    logits: cursor.takeWords(batch * labelsPerSample * classes),
+    logits: device.takeWords(batch * labelsPerSample * classes),
     predictions: cursor.takeWords(heldOut * labelsPerSample),
-    kernels: programs.map((kernel) => placeKernel(cursor, kernel, labelsPerSample * classes)),
+    kernels: programs.map((kernel) => ({
+      ...placeOutputs(device, kernel, labelsPerSample * classes),
+      device: cursor.take(alignUp((isResident ? 0 : backendBytes(kernel)) + DEVICE_SLACK_BYTES)),
+    })),
   };
 }
 
 /** @param logits of one sample */
-function placeKernel(cursor: Cursor, kernel: KernelPrograms, logits: number): KernelBlocks {
-  const { stage, update, chunks, gradientOutputs } = kernel;
+function placeOutputs(
+  cursor: Cursor,
+  { stage, chunks, gradientOutputs }: KernelPrograms,
+  logits: number,
+): Omit<KernelBlocks, 'device'> {
   const gradients = gradientOutputs.map((value) => cursor.take(valueBytes(stage.program, value)));
   const rows = Math.max(0, ...chunks.map(({ first, end }) => end - first));
+  return { gradients, logits: cursor.takeWords(rows * logits) };
+}
+
+function backendBytes({ stage, update, chunks }: KernelPrograms): number {
   const forwards = new Set(chunks.map(({ forward }) => forward.program));
   const programs = [stage.program, update.program, ...forwards];
   const temporaries = programs.map(temporaryBytes);
   // A program is compiled again before the one that it replaces is released.
-  const deviceBytes = temporaries.reduce((sum, bytes) => sum + bytes, Math.max(...temporaries));
-  return {
-    gradients,
-    logits: cursor.takeWords(rows * logits),
-    device: cursor.take(alignUp(deviceBytes + DEVICE_SLACK_BYTES)),
-  };
+  return temporaries.reduce((sum, bytes) => sum + bytes, Math.max(...temporaries));
 }
 
 function valueBytes(program: Program, value: number): number {

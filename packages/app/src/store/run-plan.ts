@@ -29,10 +29,16 @@ export interface RunPlan {
 }
 
 /**
+ * @param hostMemory whether the device computes in the host's memory. If not, and one kernel actor
+ *   does all the work, the run is resident (decision 0016).
  * @throws AppError APP_SHAPE_MISMATCH for layers that do not fit, APP_RUN_TOO_LARGE,
  *   APP_OPTION_INVALID for more steps than a run may take.
  */
-export function planRun(definition: TrainingDefinition, workers: number): RunPlan {
+export function planRun(
+  definition: TrainingDefinition,
+  workers: number,
+  { hostMemory }: { readonly hostMemory: boolean } = { hostMemory: true },
+): RunPlan {
   const network = recordNetwork(definition);
   const { loss, optimizer, data, batch, shards, epochs, seed, precision } = definition;
   const parameterSizes = network.parameters.map(({ size }) => size);
@@ -61,7 +67,7 @@ export function planRun(definition: TrainingDefinition, workers: number): RunPla
     programs,
     ...planMemory({
       parameterSizes, states, sampleSize, labelsPerSample: labels, classes, count, heldOut, batch,
-      programs,
+      programs, isResident: !hostMemory && kernels === 1,
     }),
     definitionHash: hashDefinition(definition, network),
     stepsPerEpoch: perEpoch,

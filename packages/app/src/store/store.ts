@@ -6,7 +6,8 @@
  *   committed one is only read.
  * STORE-2: `commit` flips one word, and only after every writer has stamped the new generation; a
  *   thread that dies at any instant leaves the old step or the new one (NUMERICS-N7).
- * STORE-3: the losses of the last LOSSES_KEPT committed steps are there, whoever took the steps.
+ * STORE-3: the losses of the last LOSSES_KEPT steps taken are there, whoever took the steps.
+ * STORE-4: `commitSpare` commits any number of steps by the same word.
  */
 import { createHash } from 'node:crypto';
 
@@ -20,6 +21,9 @@ import { LOSSES_KEPT, RUN_ARENA } from './memory-plan.js';
 
 /** Steps that one run may take: `committed` is a signed word. */
 export const STEPS_MAX: number = 2 ** 31 - 1;
+
+/** The bit of `committed` that exchanges the generations of even and odd steps. */
+const SWAPPED_BIT = 31;
 
 /** The store as one thread sees it. */
 export class Store {
@@ -61,12 +65,21 @@ export class Store {
 
   /** Steps taken. */
   get committed(): number {
+    return this.#word & STEPS_MAX;
+  }
+
+  /** The generation that is not committed. */
+  get spare(): GenerationBlocks {
+    return this.generationOf(this.committed + 1);
+  }
+
+  get #word(): number {
     return Atomics.load(this.#record, CommitRecord.word.committed);
   }
 
-  /** The generation that holds the result of `step` steps. */
+  /** The generation that holds the result of `step` steps: those committed, or one more. */
   generationOf(step: number): GenerationBlocks {
-    return this.blocks.generations[step % 2 === 0 ? 0 : 1];
+    return this.blocks.generations[step % 2 === this.#word >>> SWAPPED_BIT ? 0 : 1];
   }
 
   /** Says that `writer` has written its part of the result of step `step`. */
@@ -96,9 +109,20 @@ export class Store {
       const message = `step ${step} cannot be committed: writer ${writer} stamped ${stamp}`;
       throw new AppError('APP_STEP_FAILED', message);
     }
+    return this.commitSpare(step - 1, step);
+  }
+
+  /**
+   * Makes the spare generation, which the caller has filled, that of the committed step `to`, if
+   * `from` is committed. Returns whether `to` now is.
+   */
+  commitSpare(from: number, to: number): boolean {
+    const swapped = this.#word & ~STEPS_MAX;
+    const next = (to - from) % 2 === 0 ? swapped ^ (1 << SWAPPED_BIT) : swapped;
     const { committed } = CommitRecord.word;
-    const found = Atomics.compareExchange(this.#record, committed, step - 1, step);
-    return found === step - 1 || found === step;
+    const word = Atomics.compareExchange(this.#record, committed, swapped | from, next | to);
+    const found = word & STEPS_MAX;
+    return found === from || found === to;
   }
 
   f32({ offset, sizeBytes }: Block): Float32Array {

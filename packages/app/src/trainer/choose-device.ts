@@ -43,6 +43,8 @@ export interface ChosenDevice {
   readonly title: string;
   /** The device, unless it is the cpu. */
   readonly gpus: readonly GpuInfo[];
+  /** Whether it computes in the memory of the host. */
+  readonly hostMemory: boolean;
   /** Numeric profile and level, so that a resumed run can be refused (NUMERICS-N6). */
   readonly profile: string;
   /** Why native kernels are not used, where they were looked for. */
@@ -50,7 +52,7 @@ export interface ChosenDevice {
 }
 
 const FACTORY = 'device';
-const CPU = { name: 'cpu', gpus: [] } as const;
+const CPU = { name: 'cpu', gpus: [], hostMemory: true } as const;
 const PLAIN: Omit<ChosenDevice, 'note'> = {
   ...CPU,
   backend: { module: new URL('../device.js', import.meta.url).href, name: FACTORY },
@@ -94,6 +96,7 @@ async function chooseDriver(
       name,
       title: `${info.name}, ${info.driver}`,
       gpus: [info],
+      hostMemory: capabilities.hostMemory,
       profile: capabilities.numericProfile,
       note: undefined,
     };

@@ -13,6 +13,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 // Worker threads import the training script, so it is the compiled one.
 const SMALL = new URL('../../dist/fixtures/small.js', import.meta.url);
+const BF16_GPT = new URL('../../dist/fixtures/bf16-gpt.js', import.meta.url);
 const LOST_DRIVER = new URL('../../dist/fixtures/lost-driver.js', import.meta.url).href;
 const EPOCHS = 2;
 
@@ -101,6 +102,24 @@ it.for(['cuda', 'rocm'] as const)(
       child: `GPU/${device}/kernel-0`,
       text: expect.stringMatching(/^GPU_DEVICE_FAILED: .*: a kernel used memory that is not there/),
     } }]);
+  },
+);
+
+it.for(['cpu', 'cuda'] as const)(
+  'NUMERICS-N3: a GPT in bf16 has one hash on %s, in two runs and for 1 and 2 workers',
+  { tags: 'long', timeout: 300_000 },
+  async (device, { skip }) => {
+    const folder = fakesOf('cuda');
+    if (folder === undefined) return skip('no fakes: build the addon on Linux');
+    process.env['GANGLION_CUDA_LIBRARIES'] = folder;
+    const hashes = new Set<string | undefined>();
+    for (const [at, workers] of [1, 1, 2].entries()) {
+      const name = `bf16-${device}-${at}`;
+      const { summary } = await train(BF16_GPT, { runs, name, device, workers });
+      expect(summary?.accuracy).toBeGreaterThan(0.6);
+      hashes.add(summary?.weightsHash);
+    }
+    expect(hashes.size).toBe(1);
   },
 );
 

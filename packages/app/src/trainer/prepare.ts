@@ -48,9 +48,9 @@ export async function prepare(
   const loaded = await loadDefinition(module);
   const definition = { ...loaded, epochs: options.epochs ?? loaded.epochs };
   const workers = workersOf(options, definition, cpuCount);
-  const plan = planRun(definition, workers);
   const { device: name, native, threads, oversubscribe } = options;
   const device = await chooseDevice({ device: name, native, module, threads, oversubscribe });
+  const plan = planRun(definition, workers, device);
   const folder = new RunFolder({ runs: options.runs, name: options.name ?? nameOf(module) });
   const exists = await folder.exists();
   if (exists && !options.resume) {

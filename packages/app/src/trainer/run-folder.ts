@@ -38,6 +38,8 @@ const METRICS = 'metrics.jsonl';
 const SUMMARY = 'summary.json';
 const LOCK = 'running';
 const METRICS_BYTES_MAX = 2 ** 28;
+/** A checkpoint is one of the two generations in an arena of 4 GiB. */
+const FILE_BYTES_MAX = 2 ** 31 - 1;
 
 /** See the file's header. */
 export class RunFolder {
@@ -55,7 +57,7 @@ export class RunFolder {
         'dashes or underscores, the first no dot';
       throw new AppError('APP_OPTION_INVALID', message);
     }
-    this.storage = nodeStorage({ root: join(runs, name) });
+    this.storage = nodeStorage({ root: join(runs, name), fileBytesMax: FILE_BYTES_MAX });
     this.shown = this.storage.place;
     this.#metricsBytesMax = metricsBytesMax;
   }

@@ -18,6 +18,7 @@ import { hashTensors, readState } from '../checkpoint/state-tensors.js';
 import type { TrainingDefinition } from '../definition/definition.js';
 import { AppError } from '../errors.js';
 import { accuracyOf } from '../labels.js';
+import { blocksOf } from '../store/memory-plan.js';
 import type { RunPlan } from '../store/run-plan.js';
 import { stateNames } from '../store/run-programs.js';
 import type { Store } from '../store/store.js';
@@ -54,6 +55,11 @@ export interface TrainingRunParts {
 
 /** Time that one piece should take: progress is shown, and a signal heeded, that often. */
 const PIECE_MS = 200;
+/**
+ * A piece of a resident run ends with a copy of the state, and lasts 1 ms for so many bytes of it:
+ * over a link of 10 GB/s the copy is then 1 % of the time.
+ */
+const STATE_BYTES_PER_MS = 100_000;
 const FIRST_PIECE_STEPS = 4;
 /** Fewer than the store keeps losses of. */
 const PIECE_STEPS_MAX = 10_000;
@@ -154,7 +160,8 @@ export class TrainingRun {
   #nextTarget(from: number): number {
     const { plan } = this.#parts;
     const perSecond = this.#rate.stepsPerSecond;
-    const wanted = perSecond === 0 ? FIRST_PIECE_STEPS : Math.round((perSecond * PIECE_MS) / 1_000);
+    const pieceMs = Math.max(PIECE_MS, residentBytes(plan) / STATE_BYTES_PER_MS);
+    const wanted = perSecond === 0 ? FIRST_PIECE_STEPS : Math.round((perSecond * pieceMs) / 1_000);
     const steps = Math.min(Math.max(wanted, 1), PIECE_STEPS_MAX);
     const epochEnd = (Math.floor(from / plan.stepsPerEpoch) + 1) * plan.stepsPerEpoch;
     const kill = this.#kills.find(({ atStep }) => atStep > from)?.atStep ?? plan.steps;
@@ -305,4 +312,10 @@ export class TrainingRun {
     // A failure is thrown where the write is awaited; until then it is not an unhandled one.
     this.#checkpoint.catch(() => undefined);
   }
+}
+
+/** Of one generation on the device; 0 unless the run is resident. */
+function residentBytes({ blocks: { resident } }: RunPlan): number {
+  if (resident === undefined) return 0;
+  return blocksOf(resident[0]).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }

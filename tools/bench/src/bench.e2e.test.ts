@@ -81,6 +81,7 @@ const CASES: readonly Case[] = [
   ['remote', 'bulk', ['bandwidth'], /^sum 2430$/],
   ['train', 'mlp', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
   ['train', 'chargpt', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
+  ['train', 'gpt2-124m', ['throughput'], /^weights [\da-f]{16}$/],
   ['train', 'chargpt-2w', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
 ];
 

@@ -1,13 +1,13 @@
 /**
  * Ganglion's side of the train suite, through the app's trainer with default shards. Arguments:
- * name of the training script, workers, steps of a sample, size of the case. A sample is a run of
- * one pass over the data in a folder of its own, timed from the first progress after WARMUP of its
- * steps to the last step.
+ * name of the training script, workers, steps of a sample, size of the case, and `cuda` for a GPU.
+ * A sample is a run of one pass over the data in a folder of its own, timed from the first progress
+ * after WARMUP of its steps to the last step. All runs must end with the same weights.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { train } from '@ganglion/app';
+import { AppError, train } from '@ganglion/app';
 import type { RunEvent, TrainSummary } from '@ganglion/app/contract';
 import { watchPeak } from '../../child/resident.js';
 import { serveSamples } from '../../child/serve-samples.js';
@@ -15,12 +15,17 @@ import { serveSamples } from '../../child/serve-samples.js';
 const SCRIPTS: Readonly<Record<string, URL>> = {
   mlp: new URL('./mlp.js', import.meta.url),
   chargpt: new URL('./chargpt.js', import.meta.url),
+  gpt2: new URL('./gpt2.js', import.meta.url),
 };
 
 const name = process.argv[2] ?? '';
 const workers = Number(process.argv[3]);
 const steps = Number(process.argv[4]);
-const WARMUP = 0.25;
+const DEVICE = process.argv[6] === 'cuda' ? 'cuda' : 'cpu';
+/** On a GPU progress is seconds apart, and the first comes after all compiling and capturing. */
+const WARMUP = DEVICE === 'cuda' ? 0 : 0.25;
+/** Peers write no checkpoints; ours comes after the last step. */
+const CHECKPOINT_EVERY_MS = 86_400_000;
 const script = SCRIPTS[name];
 if (script === undefined) throw new Error(`no training script ${name}`);
 script.searchParams.set('steps', String(steps));
@@ -71,7 +76,10 @@ async function runOnce(): Promise<Seen> {
   };
   let summary: TrainSummary | undefined;
   try {
-    ({ summary } = await train(script.href, { workers, runs, name, observer: { onEvent } }));
+    ({ summary } = await train(script.href, {
+      workers, runs, name, device: DEVICE, checkpointEveryMs: CHECKPOINT_EVERY_MS,
+      observer: { onEvent },
+    }));
   } finally {
     await rm(runs, { recursive: true });
   }
@@ -81,7 +89,12 @@ async function runOnce(): Promise<Seen> {
   return { start, end, losses, peakMemoryMiB, device, weightsHash: summary.weightsHash };
 }
 
-const warmup = await runOnce();
+const warmup = await runOnce().catch((error: unknown) => {
+  const isAbsent = error instanceof AppError && error.code === 'APP_DEVICE_UNAVAILABLE';
+  if (!isAbsent || DEVICE === 'cpu') throw error;
+  process.stdout.write(`${JSON.stringify({ skipped: error.message })}\n`);
+  return process.exit(0);
+});
 
 await serveSamples({
   note: `${warmup.device}, ${workers} worker${workers === 1 ? '' : 's'}`,
@@ -90,6 +103,9 @@ await serveSamples({
     const [first = Number.NaN] = losses;
     const last = losses.at(-1) ?? Number.NaN;
     if (!(last < first)) return { refused: `the loss did not fall: ${first} to ${last}` };
+    if (weightsHash !== warmup.weightsHash) {
+      return { refused: `two runs gave the weights ${warmup.weightsHash} and ${weightsHash}` };
+    }
     const check = `weights ${weightsHash.slice(0, 16)}`;
     return {
       seconds: (end.ms - start.ms) / 1_000,

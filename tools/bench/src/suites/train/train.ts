@@ -4,6 +4,7 @@
 import { fileURLToPath } from 'node:url';
 import type { BenchCase, Contestant, Suite } from '../../harness/bench-case.js';
 import { startLineChild } from '../../harness/line-child.js';
+import { gpt2Case } from './gpt2-case.js';
 import type { Training } from './peers.js';
 import { PYTORCH_PEERS, pytorch } from './peers.js';
 import { trainContestant } from './train-contestant.js';
@@ -54,6 +55,7 @@ export const train: Suite = {
     trainCase('mlp', { script: 'mlp', threads: 1 }, { small: 12, full: 200 }),
     trainCase('chargpt', { script: 'chargpt', threads: 1 }, { small: 16, full: 24 }),
     trainCase('chargpt-2w', { script: 'chargpt', threads: 2 }, { small: 16, full: 24 }),
+    gpt2Case,
   ],
   notSupported: {},
 };

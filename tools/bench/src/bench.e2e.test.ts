@@ -239,3 +239,15 @@ test.each([
     })),
   );
 });
+
+test('train/gpt2-124m without a GPU is a line that says so', { tags: 'long' }, () => {
+  const { status, stdout } = spawnSync(
+    process.execPath,
+    [MAIN, 'train', '--case', 'gpt2-124m', '--peer', 'none', '--json'],
+    { encoding: 'utf8', timeout: 50_000, env: { CUDA_VISIBLE_DEVICES: '' } },
+  );
+  expect(status).toBe(0);
+  expect(jsonLines(stdout)).toMatchObject([
+    { subject: 'ganglion', skipped: expect.stringMatching(/^the device cuda /) },
+  ]);
+});

@@ -39,11 +39,11 @@ function relationsOf(words: Int32Array, { thread }: Actor): Relations {
 }
 
 /** The steps of FinalEnd that relations see. */
-function end(words: Int32Array, actor: Actor): void {
+function end(words: Int32Array, actor: Actor, exit = KILLED): void {
   const next = actor.low + idLow(0, 1);
   Atomics.store(words, blockOf(actor) + word.idLow, next);
   words[blockOf(actor) + word.signals] = freshSignals(next, actor.high);
-  relationsOf(words, actor).exits.ended(actor, KILLED);
+  relationsOf(words, actor).exits.ended(actor, exit);
 }
 
 function endTwice(words: Int32Array): void {
@@ -52,9 +52,15 @@ function endTwice(words: Int32Array): void {
   end(words, NEXT);
 }
 
+function restartAndEnd(words: Int32Array): void {
+  relationsOf(words, TARGET).exits.exited(TARGET, KILLED);
+  end(words, TARGET, exitEvent('killed', true, 2));
+}
+
 /** The steps of NewsTurns; notes the incarnation of each exit, which is 0 for `noActor`. */
 function hear(words: Int32Array, note: (incarnation: number) => void): void {
   const relations = relationsOf(words, WATCHER);
+  if (!relations.records.exists(WATCHER)) return;
   relations.sweep(WATCHER);
   for (let node = relations.takeNews(indexOfId(WATCHER.low)); node !== 0;) {
     const next = relations.nextNews(node);
@@ -82,8 +88,9 @@ function heardIn(threads: Scenario['threads']): readonly string[] {
       const exits = [...notes[0]];
       hear(words, (incarnation) => exits.push(incarnation));
       heard.add(exits.join());
-      for (const actor of [WATCHER, NEXT]) end(words, actor);
-      expect(relationsOf(words, WATCHER).records.used).toBe(0);
+      const { records } = relationsOf(words, WATCHER);
+      for (const actor of [WATCHER, NEXT]) if (records.exists(actor)) end(words, actor);
+      expect(records.used).toBe(0);
     },
   }, { preemptions: 2 });
   return [...heard].toSorted();
@@ -101,5 +108,29 @@ describe.each([['link', true], ['monitor', false]])('a %s', (_, isLink) => {
 
   it('RELATIONS-4: has them once if the next actor of that index ends as well', () => {
     expect(heardIn([watch, endTwice])).toEqual(['0', '1']);
+  });
+
+  it('RELATIONS-5: that is ended while its actor ends has no news', () => {
+    const repent = (words: Int32Array): void => {
+      const relations = relationsOf(words, WATCHER);
+      const monitor = relations.make(WATCHER, TARGET, isLink);
+      if (isLink) relations.unlink(WATCHER, TARGET);
+      else relations.demonitor(WATCHER, monitor);
+      relations.sweep(WATCHER);
+    };
+    expect(heardIn([repent, (words) => end(words, TARGET)])).toEqual(['']);
+  });
+
+  it('RELATIONS-3: whose two actors end at once leaves no record', () => {
+    const leave = (words: Int32Array): void => {
+      relationsOf(words, WATCHER).make(WATCHER, TARGET, isLink);
+      end(words, WATCHER);
+    };
+    expect(heardIn([leave, (words) => end(words, TARGET)])).toEqual(['']);
+  });
+
+  it('RELATIONS-2: with an actor that is restarted and then ends', () => {
+    const heard = isLink ? ['0', '1', '2'] : ['0', '1,2', '2'];
+    expect(heardIn([watch, restartAndEnd])).toEqual(heard);
   });
 });

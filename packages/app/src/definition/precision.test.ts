@@ -2,11 +2,12 @@ import { operandsOf } from '@ganglion/gpu';
 import type { Program } from '@ganglion/gpu/contract';
 import { expect, it } from 'vitest';
 
-import { bf16Gpt } from '../fixtures/bf16-gpt.js';
+import { tinyGpt } from '../fixtures/tiny-gpt.js';
 import { planRun } from '../store/run-plan.js';
 import { referenceRun } from '../testing/reference-run.js';
 
-const f32Gpt = { ...bf16Gpt, precision: 'f32' } as const;
+const f32Gpt = { ...tinyGpt, batch: 6 };
+const bf16Gpt = { ...f32Gpt, precision: 'bf16' } as const;
 
 /** Kinds of operations with the dtypes that they read, each once. */
 function signatures({ ops, values }: Program, pattern: RegExp): readonly string[] {

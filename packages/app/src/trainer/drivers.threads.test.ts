@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { train } from '@ganglion/app';
-import type { RunEvent, TrainOptions, TrainResult } from '@ganglion/app';
+import type { RunEvent, TrainingDefinition, TrainOptions, TrainResult } from '@ganglion/app';
+import { referenceRun } from '@ganglion/app/testing';
 import type { NativeDriver } from '@ganglion/gpu/kernels';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
@@ -44,10 +45,11 @@ afterAll(() => rm(runs, { recursive: true, force: true }));
 
 async function run(
   options: TrainOptions,
+  script: URL = SMALL,
 ): Promise<{ readonly result: TrainResult; readonly events: readonly RunEvent[] }> {
   const events: RunEvent[] = [];
   const observer = { onEvent: (event: RunEvent): void => void events.push(event) };
-  const result = await train(SMALL, { runs, epochs: EPOCHS, observer, ...options });
+  const result = await train(script, { runs, epochs: EPOCHS, observer, ...options });
   return { result, events };
 }
 
@@ -112,12 +114,17 @@ it.for(['cpu', 'cuda'] as const)(
     const folder = fakesOf('cuda');
     if (folder === undefined) return skip('no fakes: build the addon on Linux');
     process.env['GANGLION_CUDA_LIBRARIES'] = folder;
+    const { bf16Gpt } = (await import(BF16_GPT.href)) as { bf16Gpt: TrainingDefinition };
+    const definition = { ...bf16Gpt, precision: 'f32' } as const;
+    const { losses } = await referenceRun({ definition, kernels: 1, steps: 3 });
+    expect(losses[2]).toBeLessThan(0.9 * (losses[0] ?? 0));
     const hashes = new Set<string | undefined>();
     for (const [at, workers] of [1, 1, 2].entries()) {
       const name = `bf16-${device}-${at}`;
-      const { summary } = await train(BF16_GPT, { runs, name, device, workers });
-      expect(summary?.accuracy).toBeGreaterThan(0.6);
-      hashes.add(summary?.weightsHash);
+      const { result, events } = await run({ name, device, workers, epochs: 3 }, BF16_GPT);
+      expect(events.flatMap((event) => (event.kind === 'progress' ? [event.progress.loss] : [])))
+        .toEqual(losses.map((loss) => expect.closeTo(loss, 2)));
+      hashes.add(result.summary?.weightsHash);
     }
     expect(hashes.size).toBe(1);
   },

@@ -101,6 +101,17 @@ describe.each([['link', true], ['monitor', false]])('a %s', (_, isLink) => {
     relationsOf(words, WATCHER).make(WATCHER, TARGET, isLink);
     hear(words, note);
   };
+  const repent = (words: Int32Array): void => {
+    const relations = relationsOf(words, WATCHER);
+    const monitor = relations.make(WATCHER, TARGET, isLink);
+    if (isLink) relations.unlink(WATCHER, TARGET);
+    else relations.demonitor(WATCHER, monitor);
+    relations.sweep(WATCHER);
+  };
+  const leave = (words: Int32Array): void => {
+    relationsOf(words, WATCHER).make(WATCHER, TARGET, isLink);
+    end(words, WATCHER);
+  };
 
   it('RELATIONS-4: with an actor that ends meanwhile has its news once', () => {
     expect(heardIn([watch, (words) => end(words, TARGET)])).toEqual(['0', '1']);
@@ -111,21 +122,10 @@ describe.each([['link', true], ['monitor', false]])('a %s', (_, isLink) => {
   });
 
   it('RELATIONS-5: that is ended while its actor ends has no news', () => {
-    const repent = (words: Int32Array): void => {
-      const relations = relationsOf(words, WATCHER);
-      const monitor = relations.make(WATCHER, TARGET, isLink);
-      if (isLink) relations.unlink(WATCHER, TARGET);
-      else relations.demonitor(WATCHER, monitor);
-      relations.sweep(WATCHER);
-    };
     expect(heardIn([repent, (words) => end(words, TARGET)])).toEqual(['']);
   });
 
   it('RELATIONS-3: whose two actors end at once leaves no record', () => {
-    const leave = (words: Int32Array): void => {
-      relationsOf(words, WATCHER).make(WATCHER, TARGET, isLink);
-      end(words, WATCHER);
-    };
     expect(heardIn([leave, (words) => end(words, TARGET)])).toEqual(['']);
   });
 

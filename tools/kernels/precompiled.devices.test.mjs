@@ -10,6 +10,7 @@ import { native } from '../../native/dist/index.js';
 import { createTape, cuda, rocm } from '../../packages/gpu/dist/index.js';
 import { inRoot, root } from '../bootstrap/paths.mjs';
 import { packBundle } from '../bundle/pack.mjs';
+import { dryDriver } from './dry-run.mjs';
 import { kernelsOfScript, kernelsOfWork } from './sources.mjs';
 import { updateStore } from './store.mjs';
 import { TARGETS } from './targets.mjs';
@@ -122,6 +123,19 @@ test('a device gets code that it runs, and a later one PTX', async () => {
   expect(() => on(75)).toThrow(refusal(/not compiled ahead of time for sm_75/));
 });
 
+test('of two compilers, that of the driver\'s major version is taken', () => {
+  symlinkSync(join(FAKES, 'cuda/libcuda.so.1'), join(folder, 'libnvrtc.so.13'));
+  symlinkSync(join(FAKES, 'cuda/libnvrtc.so'), join(folder, 'libnvrtc.so.12'));
+  expect(native(bare).cuda.devices()).toHaveLength(2);
+});
+
+test('a dry run has the limits and features of the driver\'s own device', () => {
+  const driver = native(WITH_COMPILER).cuda;
+  const { name, driver: version, memoryBytes, bufferBytes } = driver.devices()[0];
+  const [dry] = dryDriver('sm_90').devices();
+  expect({ ...dry, name, driver: version, memoryBytes, bufferBytes }).toEqual(driver.devices()[0]);
+});
+
 const count = async (...given) => (await compile('sm_80', ...given)).compiled;
 
 test('only what has changed is compiled, and what is not wanted goes', async () => {
@@ -146,4 +160,7 @@ test('a bundle trains a script with a driver alone, to the weights of the cpu', 
   });
   expect(found).toMatch(/^[\da-f]{16,}$/);
   expect(found).toBe(expected);
+  const env = { ...bare, PATH: '', GANGLION_FAKE_CUDA: 'devices=0' };
+  expect(spawnSync('bundle/ganglion', ['results'], { cwd: folder, env, encoding: 'utf8' }))
+    .toMatchObject({ status: 1, stderr: expect.stringMatching(/^nothing is measured/) });
 }, 240_000);

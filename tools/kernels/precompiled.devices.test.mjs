@@ -151,9 +151,10 @@ test('a bundle trains a script with a driver alone, to the weights of the cpu', 
     kernelsOfScript({ script: inRoot(script), workers: 1 }, target));
   packBundle(root, { name: 'bundle', file: join(folder, 'bundle.tar'), kernels: store });
   spawnSync('tar', ['-xf', 'bundle.tar'], { cwd: folder });
+  const ganglion = join(folder, 'bundle', 'ganglion');
   const [found, expected] = ['cuda', 'cpu'].map((device) => {
     const flags = ['--epochs', '1', '--workers', '1', '--device', device, '--name', device];
-    const { status, stderr } = spawnSync('bundle/ganglion', ['train', `bundle/${script}`, ...flags],
+    const { status, stderr } = spawnSync(ganglion, ['train', `bundle/${script}`, ...flags],
       { cwd: folder, env: { ...bare, PATH: '' }, encoding: 'utf8' });
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
     return JSON.parse(readFileSync(join(folder, 'runs', device, 'summary.json'))).weightsHash;
@@ -161,6 +162,6 @@ test('a bundle trains a script with a driver alone, to the weights of the cpu', 
   expect(found).toMatch(/^[\da-f]{16,}$/);
   expect(found).toBe(expected);
   const env = { ...bare, PATH: '', GANGLION_FAKE_CUDA: 'devices=0' };
-  expect(spawnSync('bundle/ganglion', ['results'], { cwd: folder, env, encoding: 'utf8' }))
+  expect(spawnSync(ganglion, ['results'], { cwd: folder, env, encoding: 'utf8' }))
     .toMatchObject({ status: 1, stderr: expect.stringMatching(/^nothing is measured/) });
 }, 240_000);

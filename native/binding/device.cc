@@ -131,11 +131,18 @@ napi_value build(const Arguments& arguments) {
   const auto count = [&](napi_value of, const char* name) {
     return countOf(arguments, arguments.property(of, name));
   };
+  const auto optionalCount = [&](const char* name) {
+    napi_valuetype type = napi_undefined;
+    napi_typeof(arguments.env, arguments.property(object, name), &type);
+    return type == napi_undefined ? 0 : count(object, name);
+  };
   const napi_value workgroup = arguments.property(object, "workgroup");
   const device::Shape shape{
       {count(workgroup, "0"), count(workgroup, "1"), count(workgroup, "2")},
       count(object, "buffers"),
       count(object, "uniforms"),
+      optionalCount("sharedBytes"),
+      optionalCount("tensorMaps"),
   };
   bool isBinary = false;
   const std::string code = codeOf(arguments, isBinary);

@@ -45,6 +45,17 @@ const CONSTANTS: readonly (readonly [ours: string, cuda: string, hip: string])[]
     [`attributes.${ours}`, `CU_DEVICE_ATTRIBUTE_${cuda}`, `hipDeviceAttribute${hip}`] as const),
 ];
 
+/** Of what CUDA alone has. */
+const TENSOR_CORE_FACTS = [
+  'kMaxDynamicSharedBytes == CU_FUNC_ATTRIBUTE_MAX_DYNAMIC_SHARED_SIZE_BYTES',
+  'agree(decltype(Api::encodeTensorMap){}, decltype(&cuTensorMapEncodeTiled){})',
+  'kMapOfBf16 == CU_TENSOR_MAP_DATA_TYPE_BFLOAT16',
+  'kInterleaveNone == CU_TENSOR_MAP_INTERLEAVE_NONE',
+  'kSwizzle128Bytes == CU_TENSOR_MAP_SWIZZLE_128B',
+  'kPromoteTo128Bytes == CU_TENSOR_MAP_L2_PROMOTION_L2_128B',
+  'kFillWithZeros == CU_TENSOR_MAP_FLOAT_OOB_FILL_NONE',
+];
+
 /** The rows of core/cuda/status.cc, in order. */
 const ERRORS = `INVALID_VALUE OUT_OF_MEMORY NOT_INITIALIZED DEINITIALIZED STUB_LIBRARY
   INSUFFICIENT_DRIVER
@@ -90,12 +101,13 @@ test.for([
   const facts = [
     ...functionFacts(vendor.prefix),
     ...CONSTANTS.map(([ours, cuda, hip]) => `${ours} == ${isCuda ? cuda : hip}`),
-    ...(isCuda ? errorFacts() : []),
+    ...(isCuda ? [...errorFacts(), ...TENSOR_CORE_FACTS] : []),
   ];
   // As C, since the C++ part of HIP's header overloads functions.
   const input = `#include "testing/cuda/abi.h"
     #include "cuda/api.h"
     #include "cuda/platform.cc"
+    #include "cuda/tensor_map.h"
     #undef __cplusplus
     #define _Bool bool
     ${include}

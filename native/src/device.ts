@@ -34,6 +34,9 @@ export interface KernelShape {
   readonly workgroup: readonly [number, number, number];
   readonly buffers: number;
   readonly uniforms: number;
+  /** For CUDA alone, as `KernelSource` of @ganglion/gpu has them; left out, 0. */
+  readonly sharedBytes?: number | undefined;
+  readonly tensorMaps?: number | undefined;
 }
 
 /** From a buffer of a peer to one of the device. */

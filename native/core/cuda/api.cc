@@ -48,6 +48,8 @@ void findCuda(Api& api, Finder& find) {
   find(api.instantiateGraph, "cuGraphInstantiateWithFlags");
   find(api.destroyExecutable, "cuGraphExecDestroy");
   find(api.launchGraph, "cuGraphLaunch");
+  find(api.setFunctionAttribute, "cuFuncSetAttribute");
+  find.optional(api.encodeTensorMap, "cuTensorMapEncodeTiled");
 }
 
 void findHip(Api& api, Finder& find) {

@@ -38,6 +38,12 @@ inline constexpr int32_t kCaptureThreadLocal = 1;
 inline constexpr int32_t kLocationDevice = 1;
 inline constexpr int32_t kAccessReadWrite = 3;
 
+// Of CUDA alone.
+inline constexpr int32_t kMaxDynamicSharedBytes = 8;
+struct alignas(128) TensorMap {
+  uint64_t opaque[16];
+};
+
 // Who may use the memory of a pool.
 struct PoolAccess {
   int32_t location;
@@ -100,6 +106,13 @@ struct Api {
   Status (*launch)(FunctionId, uint32_t groupsX, uint32_t groupsY, uint32_t groupsZ,
                    uint32_t itemsX, uint32_t itemsY, uint32_t itemsZ, uint32_t dynamicBytes,
                    StreamId, void** parameters, void** extra);
+
+  // Null in HIP, and the second before CUDA 12.
+  Status (*setFunctionAttribute)(FunctionId, int32_t attribute, int32_t value) = nullptr;
+  Status (*encodeTensorMap)(TensorMap*, int32_t type, uint32_t rank, void* first,
+                            const uint64_t* sizes, const uint64_t* strideBytes, const uint32_t* box,
+                            const uint32_t* steps, int32_t interleave, int32_t swizzle,
+                            int32_t promotion, int32_t fill) = nullptr;
 
   Status (*beginCapture)(StreamId, int32_t mode);
   Status (*endCapture)(StreamId, GraphId*);

@@ -111,6 +111,7 @@ std::string cudaArchitectureOf(const Api& api, const Target& target) {
                                            target.architecture + " any more: install an older one");
   }
   const int32_t found = *(after - 1);
+  if (found == 90 && wanted == 90) return "sm_90a";  // plain sm_90 has no wgmma
   return (found == wanted ? "sm_" : "compute_") + std::to_string(found);
 }
 

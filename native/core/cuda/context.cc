@@ -1,6 +1,7 @@
 #include "cuda/context.h"
 
 #include "cuda/graph.h"
+#include "cuda/tensor_map.h"
 
 namespace ganglion::cuda {
 namespace {
@@ -105,6 +106,15 @@ std::unique_ptr<device::Kernel> Context::restore(const std::string& binary,
 std::unique_ptr<device::Kernel> Context::load(std::string code, const std::string& name,
                                               const device::Shape& shape) {
   const Api& api = stream_.api;
+  if (shape.tensorMaps > shape.buffers || shape.tensorMaps > shape.uniforms / 2) {
+    throw device::Failure(device::Reason::outOfRange,
+                          name + " lacks a buffer or two uniforms for a tensor map");
+  }
+  if ((shape.sharedBytes > 0 && !api.setFunctionAttribute) ||
+      (shape.tensorMaps > 0 && !api.encodeTensorMap)) {
+    throw device::Failure(device::Reason::codeRefused,
+                          stream_.name + ": " + name + " needs a driver of CUDA 12 or later");
+  }
   ModuleId module = nullptr;
   stream_.check("loading a kernel", api.loadModule(&module, code.data()));
   auto kernel = std::make_unique<Kernel>(stream_, module, std::move(code), shape);
@@ -117,6 +127,11 @@ std::unique_ptr<device::Kernel> Context::load(std::string code, const std::strin
     throw device::Failure(device::Reason::codeRefused,
                           stream_.name + ": " + name + " runs in workgroups of at most " +
                               std::to_string(items) + " work-items");
+  }
+  if (shape.sharedBytes > 0) {
+    stream_.check("reserving shared memory",
+                  api.setFunctionAttribute(kernel->function, kMaxDynamicSharedBytes,
+                                           static_cast<int32_t>(shape.sharedBytes)));
   }
   return kernel;
 }
@@ -137,12 +152,19 @@ void Context::launch(const device::Launch* launches, size_t count) {
       give(launch.parts[part].first);
     }
     for (uint32_t word = 0; word < shape.uniforms; word++) give(launch.uniforms[word]);
+    tensorMaps_.resize(shape.tensorMaps);
+    for (uint32_t map = 0; map < shape.tensorMaps; map++) {
+      const auto& part = launch.parts[map];
+      tensorMaps_[map] = tensorMapOf(stream_, addressOf(*part.memory) + uint64_t{4} * part.first,
+                                     launch.uniforms[2 * map], launch.uniforms[2 * map + 1]);
+      give(tensorMaps_[map]);
+    }
     const uint32_t* const groups = launch.groups;
     const uint32_t* const items = shape.workgroup;
     stream_.check("launching a kernel",
                   stream_.api.launch(kernel.function, groups[0], groups[1], groups[2], items[0],
-                                     items[1], items[2], 0, stream_.id, parameters_.data(),
-                                     nullptr));
+                                     items[1], items[2], shape.sharedBytes, stream_.id,
+                                     parameters_.data(), nullptr));
   }
 }
 

@@ -54,6 +54,7 @@ class Context final : public device::Context {
   const bool hasPool_;
   // Of the present launch; kept for its memory.
   std::vector<void*> parameters_;
+  std::vector<TensorMap> tensorMaps_;
 };
 
 }  // namespace ganglion::cuda

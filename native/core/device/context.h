@@ -41,6 +41,10 @@ struct Shape {
   uint32_t workgroup[3];
   uint32_t buffers;
   uint32_t uniforms;
+  // Of CUDA alone: dynamic shared memory, and how many of the first buffers are also given as
+  // tensor maps. Each of those has two of the first uniforms, its rows and columns.
+  uint32_t sharedBytes = 0;
+  uint32_t tensorMaps = 0;
 };
 
 struct Memory {

@@ -11,7 +11,8 @@ export type {
 export { checkKernel, MAX_KERNEL_BUFFERS } from './kernel/check.js';
 export type {
   AtomicOperator, BinaryOperator, ClusterSize, Comparison, ElementType, Instruction, Kernel,
-  KernelMemory, NumberType, ScalarType, UnaryOperator, ValueType, VectorType, VectorWidth,
+  KernelMemory, KernelSource, NumberType, ScalarType, UnaryOperator, ValueType, VectorType,
+  VectorWidth,
 } from './contract/kernel.js';
 export { cos, erf, exp, log, sin, tanh } from './lowering/elementary.js';
 
@@ -38,3 +39,4 @@ export type {
   BufferPart, Device, DeviceBuffer, DeviceFactory, DeviceLimits, Graph, KernelLaunch, LoadedKernel,
   NativeDevice, NativeDeviceInfo, NativeDriver, NativeKernelShape, PeerCopy,
 } from './contract/device.js';
+export type { StepBuilder, Tuning } from './contract/tuning.js';

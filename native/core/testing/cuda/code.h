@@ -18,6 +18,27 @@ struct Place {
   uint32_t x, y, z;
 };
 
+// Of a block on sm_90.
+inline constexpr uint32_t kMaxSharedBytes = 227 * 1024;
+
+// What the driver gives to a kernel's threads.
+struct Block {
+  void (*waitForAll)();
+  // Until another thread has changed the word.
+  void (*waitForChange)(const uint32_t* word);
+  // Lets the other warps run first.
+  void (*yield)();
+  // Dynamic shared memory.
+  uint32_t sharedBytes;
+};
+
+// Of a matrix of bf16; the largest parameter of a kernel.
+struct TensorMap {
+  const char* first;
+  uint64_t rows, columns, strideBytes;
+  uint32_t boxRows, boxColumns;
+};
+
 // The symbol `kernelEntry` of the shared object.
 struct Entry {
   const char* name;
@@ -30,7 +51,7 @@ struct Entry {
   bool hasBarrier;
   Place* item;
   Place* group;
-  void (**barrier)();
+  Block* block;
 };
 
 }  // namespace fake

@@ -58,7 +58,7 @@ std::string entryOf(const std::string& text) {
   const std::string hasBarrier = text.find("__syncthreads") == std::string::npos ? "false" : "true";
   return "\nextern \"C\" const fake::Entry kernelEntry = {\"" + name + "\", " + call + "::run, " +
          call + "::count, " + call + "::bytes, " + items + ", " + hasBarrier +
-         ", &threadIdx, &blockIdx, &waitForGroup};\n";
+         ", &threadIdx, &blockIdx, &fake::block};\n";
 }
 
 // Without the options that forbid it, products and sums are joined here too (by what gcc counts as
@@ -95,6 +95,7 @@ bool isKnown(const std::string& architecture) {
   if (architecture.rfind("gfx90a", 0) != 0) std::abort();
   return true;
 #else
+  if (architecture == "sm_90a") return true;
   return std::any_of(std::begin(kArchitectures), std::end(kArchitectures), [&](int known) {
     return architecture == "sm_" + std::to_string(known) ||
            architecture == "compute_" + std::to_string(known);
@@ -123,8 +124,11 @@ int compile(Program& program, const std::vector<std::string>& options) {
   std::string folder = (std::filesystem::temp_directory_path() / "fake-XXXXXX").string();
   if (mkdtemp(folder.data()) == nullptr) return kCompilation;
   std::ofstream(folder + "/kernel.cu") << program.text << entryOf(program.text);
+  const bool hasPtx = program.text.find("PTX_IS_EMULATED") != std::string::npos;
   const std::string command = "cd '" + folder + "' && " + kCompiler +
                               (keepsRounding(options) ? "off" : "fast") +
+                              (hasPtx ? " -include '" FAKE_FOLDER "/ptx.h'" : "") +
+                              (architecture == "sm_90a" ? " -DFAKE_HOPPER" : "") +
                               " kernel.cu -o kernel.so 2> log";
   const int status = std::system(command.c_str());
   program.log = contentOf(folder + "/log");

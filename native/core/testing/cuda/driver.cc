@@ -335,17 +335,19 @@ FUNCTION(cuFuncGetAttribute, hipFuncGetAttribute)
 
 FUNCTION(cuLaunchKernel, hipModuleLaunchKernel)
 (const Entry* kernel, unsigned groupsX, unsigned groupsY, unsigned groupsZ, unsigned itemsX,
- unsigned itemsY, unsigned itemsZ, unsigned, Stream* stream, void** parameters, void**) {
+ unsigned itemsY, unsigned itemsZ, unsigned sharedBytes, Stream* stream, void** parameters,
+ void**) {
   if (const int status = failure("launch")) return status;
+  if (sharedBytes != kernel->block->sharedBytes) misused("shared memory is not what was reserved");
   // A driver copies parameters at once.
-  std::vector<uint64_t> values(kernel->parameters);
+  std::vector<TensorMap> values(kernel->parameters);
   for (uint32_t i = 0; i < kernel->parameters; i++) {
     std::memcpy(&values[i], parameters[i], kernel->parameterBytes[i]);
   }
   const Place groups{groupsX, groupsY, groupsZ}, items{itemsX, itemsY, itemsZ};
   add(stream, [=]() mutable {
     std::vector<void*> pointers;
-    for (uint64_t& value : values) pointers.push_back(&value);
+    for (auto& value : values) pointers.push_back(&value);
     runGroups(*kernel, pointers.data(), groups, items);
   });
   return 0;
@@ -353,3 +355,4 @@ FUNCTION(cuLaunchKernel, hipModuleLaunchKernel)
 
 #include "graphs.inc"
 #include "peers.inc"
+#include "tensor_cores.inc"

@@ -2,12 +2,14 @@
 #include "code.h"
 
 static fake::Place threadIdx, blockIdx;
-static void (*waitForGroup)();
+namespace fake {
+static Block block;
+}
 
 #define __global__
 #define __shared__ static
 #define __launch_bounds__(items)
-#define __syncthreads() waitForGroup()
+#define __syncthreads() fake::block.waitForAll()
 
 extern "C" float fmaf(float, float, float);
 extern "C" float sqrtf(float);

@@ -17,6 +17,8 @@ export interface AttentionFields {
 /**
  * Self-attention (Vaswani et al. 2017) and its gradient. No matrix of all scores is kept. `qkv` may
  * be bf16, and `gradient` then is too: they mean the same numbers in f32. All else is f32.
+ * Of bf16, a `Tuning` may sum in its own order and round the weights of each chain to bf16; and
+ * what is not finite at a position may then reach others of its head that do not see it.
  */
 export type AttentionOp =
   /**

@@ -1,5 +1,6 @@
 import type { GpuInfo } from '@ganglion/distribution/contract';
 import type { Kernel } from './kernel.js';
+import type { Tuning } from './tuning.js';
 
 /** The seam below a backend: what runs kernels. All calls come from the thread that opened it. */
 
@@ -98,6 +99,8 @@ export interface Device {
   readonly limits: DeviceLimits;
   /** What its kernels may break; left out, nothing. */
   readonly lacks?: readonly NumberPromise[] | undefined;
+  /** Its own kernels for operations of programs; left out, none. */
+  readonly tuning?: Tuning | undefined;
   /** Undefined bytes, a multiple of 4 and above 0. @throws GpuError GPU_OUT_OF_MEMORY */
   allocate(sizeBytes: number): DeviceBuffer;
   /**
@@ -208,6 +211,9 @@ export interface NativeKernelShape {
   readonly workgroup: readonly [number, number, number];
   readonly buffers: number;
   readonly uniforms: number;
+  /** Those of a `KernelSource`; left out, 0. */
+  readonly sharedBytes?: number | undefined;
+  readonly tensorMaps?: number | undefined;
 }
 
 /** A driver that the native addon has opened at run time. */

@@ -227,4 +227,20 @@ export interface Kernel {
   readonly memories: readonly KernelMemory[];
   readonly uniforms: readonly { readonly name: string; readonly type: ElementType }[];
   readonly body: readonly Instruction[];
+  /** Stands in place of `body`, which is empty. Devices of other languages refuse the kernel. */
+  readonly source?: KernelSource;
+}
+
+/** A kernel that is written by hand in CUDA C++. Nothing checks what it does. */
+export interface KernelSource {
+  /** Defines `<name>_kernel` with the parameters of `NativeDevice.build`; includes no header. */
+  readonly text: string;
+  /** Dynamic shared memory of a workgroup, which may be more than `limits.workgroupBytes`. */
+  readonly sharedBytes: number;
+  /**
+   * So many of the first buffers are also given as tensor maps, after the uniforms. Buffer i is a
+   * matrix of bf16 whose rows and columns are uniforms 2i and 2i + 1; its boxes are 64 × 64, with
+   * the 128-byte swizzle and zeros beyond the edges.
+   */
+  readonly tensorMaps: number;
 }

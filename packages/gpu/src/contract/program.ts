@@ -108,7 +108,8 @@ export type Op =
    * a and b may both be bf16, out and bias are f32. Then the chain takes k two at a time, of two
    * the later first, each step rounded once, and the last alone with a later one of 0 · 0; every
    * number below 2^-126 counts as 0, among factors, sums and the bias. So do the instructions of
-   * AVX-512-BF16, and every backend of the same contract gives these bits.
+   * AVX-512-BF16, and every backend of the same contract gives these bits, unless its numeric
+   * profile names a `Tuning`: matrix units sum in their own order, and may keep small numbers.
    *
    * With `packed`, of bf16 only, b is what `pack` has made of a matrix (K,N), and transposeB false.
    */

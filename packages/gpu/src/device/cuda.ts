@@ -1,6 +1,8 @@
 import type { BackendFactory } from '../contract.js';
 import type { DeviceFactory } from '../contract/device.js';
 import { writeCuda } from '../kernel/cuda-text.js';
+import { withTrials } from '../tensor-cores/trial.js';
+import { tensorCoreTuning } from '../tensor-cores/tuning.js';
 import { deviceBackend } from './device-backend.js';
 import type { DriverOptions } from './driver-options.js';
 import { resolveDriverOptions } from './driver-options.js';
@@ -21,6 +23,12 @@ export interface CudaOptions extends DriverOptions {
    * @default none
    */
   readonly peers?: readonly number[] | undefined;
+  /**
+   * Whether products and attention of bf16 use tensor cores, where the device is NVIDIA's sm_80 or
+   * later. Their bits are a numeric profile of that architecture alone.
+   * @default true
+   */
+  readonly tensorCores?: boolean | undefined;
 }
 
 /** Programs on an NVIDIA GPU of this machine. @throws GpuError GPU_OPTION_INVALID */
@@ -44,7 +52,14 @@ export function rocmDevice(options: CudaOptions): DeviceFactory {
 }
 
 function open(backend: string, options: CudaOptions): DeviceFactory {
-  const resolved = resolveDriverOptions(backend, options, ['graphs', 'peers']);
-  const { graphs = true, peers = [] } = options;
-  return nativeDevice({ backend, ...resolved, graphs, peers, writerFor: () => writeCuda });
+  const resolved = resolveDriverOptions(backend, options, ['graphs', 'peers', 'tensorCores']);
+  const { graphs = true, peers = [], tensorCores = true } = options;
+  return nativeDevice({
+    backend, ...resolved, graphs, peers,
+    writerFor: () => writeCuda,
+    tuningFor: (device, [architecture = '']) => {
+      const tuning = tensorCores ? tensorCoreTuning(architecture) : undefined;
+      return tuning && withTrials(tuning, device);
+    },
+  });
 }

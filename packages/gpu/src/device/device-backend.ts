@@ -52,14 +52,15 @@ export function deviceBackend<const Name extends string>(
   return Object.freeze(Object.assign(create, { backendName: name }));
 }
 
-/** Bits are those of native cpu kernels where the device keeps every promise. */
-function capabilitiesOf({ info, importMemory, lacks = [] }: Device): BackendCapabilities {
+/** Bits are those of native cpu kernels where the device keeps every promise and tunes nothing. */
+function capabilitiesOf({ info, importMemory, lacks = [], tuning }: Device): BackendCapabilities {
+  const portable = lacks.length === 0 ? 'fma-f32' : `${info.backend}-f32`;
   return Object.freeze({
     dtypes: DTYPES,
     ops: OP_KINDS,
     threads: 'owner' as const,
     hostMemory: importMemory !== undefined,
-    numericProfile: lacks.length === 0 ? 'fma-f32' : `${info.backend}-f32`,
+    numericProfile: tuning === undefined ? portable : `${portable}+${tuning.profile}`,
     lacks,
   });
 }

@@ -62,7 +62,7 @@ export class DeviceRunner implements Runner<DeviceMemory> {
   constructor(
     program: Program,
     parts: DeviceParts,
-    lowered: Lowered = lowerProgram(program, parts.device.limits),
+    lowered: Lowered = lowerProgram(program, parts.device.limits, parts.device.tuning),
   ) {
     this.#program = program;
     this.#parts = parts;

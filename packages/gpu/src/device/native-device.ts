@@ -4,6 +4,7 @@ import type {
   NativeDevice, NativeDriver, PeerCopy,
 } from '../contract/device.js';
 import type { Kernel } from '../contract/kernel.js';
+import type { Tuning } from '../contract/tuning.js';
 import type { GpuErrorCode } from '../errors.js';
 import { GpuError } from '../errors.js';
 import { MAX_KERNEL_BUFFERS } from '../kernel/check.js';
@@ -24,6 +25,8 @@ export interface NativeDeviceOptions {
   readonly device: number;
   /** Makes the emitter for a device that was opened. */
   writerFor(native: NativeDevice): KernelWriter;
+  /** Makes the `tuning` of a device that was opened, which has these features. */
+  tuningFor?(device: Device, features: readonly string[]): Tuning | undefined;
   readonly cache?: Cache | undefined;
   /** Whether the driver has graphs, and they are to be used. */
   readonly graphs?: boolean;
@@ -89,6 +92,7 @@ interface Loaded {
 export class OpenDevice implements Device {
   readonly info: Device['info'];
   readonly limits: DeviceLimits;
+  readonly tuning: Device['tuning'];
   readonly importMemory: Device['importMemory'];
   readonly capture: Device['capture'];
   readonly copyFromPeer: Device['copyFromPeer'];
@@ -115,6 +119,7 @@ export class OpenDevice implements Device {
       ? (...code) => native.build(...code)
       : cachedBuild(native, options.cache);
     this.#write = this.#call(() => options.writerFor(native));
+    this.tuning = options.tuningFor?.(this, native.info.features);
   }
 
   /** What is below a device that `nativeDevice` has opened. */
@@ -152,6 +157,8 @@ export class OpenDevice implements Device {
       workgroup: kernel.workgroup,
       buffers: kernel.memories.filter(({ space }) => space === 'device').length,
       uniforms: kernel.uniforms.length,
+      sharedBytes: kernel.source?.sharedBytes,
+      tensorMaps: kernel.source?.tensorMaps,
     };
     const loaded = buildCode(kernel.name, code, () =>
       this.#call(() => this.#build(code, functionName(kernel.name), shape)));

@@ -100,7 +100,8 @@ class Checking {
   }
 
   run(): readonly ValueType[] {
-    const { name, workgroup, memories, uniforms, body } = this.#kernel;
+    const { name, workgroup, memories, uniforms, body, source } = this.#kernel;
+    if (source !== undefined) this.#refuse('it is written in CUDA C++, and has no instructions');
     for (const one of [name, ...memories.map((of) => of.name), ...uniforms.map((of) => of.name)]) {
       if (/^[A-Za-z]\w{0,63}$/.test(one)) continue;
       this.#refuse(`name '${one}' is no letter with up to 63 letters, digits and underscores`);

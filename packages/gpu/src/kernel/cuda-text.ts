@@ -4,7 +4,7 @@ import { writeC } from './c-text.js';
 
 /** A kernel in CUDA C++, which HIP compiles as it is. @throws GpuError GPU_KERNEL_INVALID */
 export function writeCuda(kernel: Kernel): string {
-  return writeC(kernel, CUDA_WORDS);
+  return kernel.source?.text ?? writeC(kernel, CUDA_WORDS);
 }
 
 const AXES = ['x', 'y', 'z'] as const;

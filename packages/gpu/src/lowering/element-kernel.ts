@@ -1,8 +1,9 @@
 import type { ElementType } from '../contract/kernel.js';
+import type { StepBuilder } from '../contract/tuning.js';
 import type { KernelBuilder, Value } from '../kernel/builder.js';
 import type { BufferOptions, KernelParts } from '../kernel/define.js';
 import { defineKernel } from '../kernel/define.js';
-import type { Lowering, StepValue } from './step.js';
+import type { StepValue } from './step.js';
 import { elementIndex, groupIndex, groupsFor, ITEMS } from './step.js';
 
 /**
@@ -26,7 +27,7 @@ export function runElementKernel<
   const B extends Readonly<Record<string, BufferOptions>>,
   const U extends Readonly<Record<string, ElementType>>,
 >(
-  to: Lowering,
+  to: StepBuilder,
   { name, buffers, uniforms, values, numbers }: ElementKernel<B, U>,
   write: (
     k: KernelBuilder,

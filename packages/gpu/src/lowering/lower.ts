@@ -1,4 +1,5 @@
 import type { Op, Program } from '../contract.js';
+import type { Tuning } from '../contract/tuning.js';
 import { lowerAttention } from './attention.js';
 import { lowerCast, widened } from './casts.js';
 import {
@@ -51,10 +52,11 @@ const LOWERED: Readonly<Record<Op['kind'], Lower>> = Object.freeze({
 });
 
 /** @param program validated. */
-export function lowerProgram(program: Program, schedule: Schedule): Lowered {
+export function lowerProgram(program: Program, schedule: Schedule, tuning?: Tuning): Lowered {
   const to = new Lowering(program, schedule);
   program.ops.forEach((op, index) => {
     to.begin();
+    if (tuning?.lower(to, op) === true) return;
     LOWERED[op.kind](to, widened(to, op) as never, index); // the table's entry of its kind
   });
   return to.lowered;

@@ -1,4 +1,5 @@
 import type { Op } from '../contract.js';
+import type { StepBuilder } from '../contract/tuning.js';
 import type { Value } from '../kernel/builder.js';
 import { LANES } from '../lanes.js';
 import { elementCount } from '../shape.js';
@@ -26,7 +27,7 @@ export function fillZeros(to: Lowering, out: StepValue, count: number): void {
 
 /** out(count) = the sum of sums(shards, count) in the order of the reduction tree (NUMERICS-N4). */
 export function addShards(
-  to: Lowering,
+  to: StepBuilder,
   sums: StepValue,
   out: StepValue,
   shards: number,

@@ -1,5 +1,6 @@
 import type { DType, Program, Shape, ValueId } from '../contract.js';
 import type { Kernel } from '../contract/kernel.js';
+import type { StepBuilder } from '../contract/tuning.js';
 import { GpuError } from '../errors.js';
 import type { KernelBuilder, Value } from '../kernel/builder.js';
 import { elementCount } from '../shape.js';
@@ -53,7 +54,7 @@ export interface Schedule {
 }
 
 /** What lowering one program needs to know, and what it adds to. */
-export class Lowering {
+export class Lowering implements StepBuilder {
   readonly program: Program;
   readonly schedule: Schedule;
   readonly #steps: Step[] = [];
@@ -85,12 +86,10 @@ export class Lowering {
     return this.program.values[id]?.dtype ?? 'f32';
   }
 
-  /** Elements of a value. */
   countOf(id: ValueId): number {
     return elementCount(this.shapeOf(id));
   }
 
-  /** Memory of `count` elements of 4 bytes, or of one, for steps of this operation. */
   scratch(count: number): StepValue {
     const offset = this.#taken;
     this.#taken = Math.ceil((offset + 4 * Math.max(count, 1)) / ALIGNMENT) * ALIGNMENT;
@@ -105,7 +104,6 @@ export class Lowering {
     return id;
   }
 
-  /** Values and uniforms are named as the kernel names them. Without groups nothing is added. */
   run(
     kernel: Kernel,
     groups: Groups,

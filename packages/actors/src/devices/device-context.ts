@@ -23,7 +23,10 @@ export interface ResidentBuffer {
 /** Where each value of a program lies; null for a temporary. */
 export type Bindings = readonly (Block | ResidentBuffer | null)[];
 
-/** A program to load under a number. Loading under the same number replaces. */
+/**
+ * A program to load under a number. Loading under the same number replaces; where there is no
+ * memory for both, the old one ends first.
+ */
 export interface LoadRequest {
   readonly id: number;
   readonly program: Program;
@@ -123,7 +126,7 @@ export class DeviceContext {
       throw new GpuError('GPU_OPTION_INVALID', message);
     }
     const slots = bindings.map((set) => set.map((block) => this.#slotAt(block)));
-    const executable = this.#backend.compile(program);
+    const executable = this.#compileFor(id, program);
     programs.get(id)?.executable.release();
     programs.set(id, { executable, bindings: slots });
     return { temporaryBytes: executable.temporaryBytes };
@@ -165,6 +168,16 @@ export class DeviceContext {
     const { name, info } = this.#backend;
     const { generation } = this.#parts;
     return { code, message: `${name} (${info.name}), context ${generation}: ${message}` };
+  }
+
+  #compileFor(id: number, program: Program): Executable {
+    try {
+      return this.#backend.compile(program);
+    } catch (error) {
+      const isFull = error instanceof GpuError && error.code === 'GPU_OUT_OF_MEMORY';
+      if (!isFull || !this.unload(id)) throw error;
+      return this.#backend.compile(program);
+    }
   }
 
   #launch({ executable }: Loaded, slots: readonly Slot[]): void {

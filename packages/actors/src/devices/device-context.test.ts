@@ -1,0 +1,23 @@
+import { cpu, element, expression } from '@ganglion/gpu';
+import type { Program } from '@ganglion/gpu/contract';
+import { createAllocator, createHostArena } from '@ganglion/memory';
+import { expect, it } from 'vitest';
+import type { ActorRef } from '../contract/ref.js';
+import { DeviceContext } from './device-context.js';
+
+it('a program that fills its device replaces itself, and has no second', () => {
+  const arena = createHostArena({ id: 1, sizeBytes: 2 ** 20 });
+  const backend = cpu()({ arenas: [arena], allocator: createAllocator({ arena }) });
+  const device = {} as ActorRef; // only memory that is allocated names it
+  const context = new DeviceContext({ backend, arenas: [arena], device, generation: 1 });
+  const double = expression((x) => element.add(x, x));
+  const program: Program = {
+    values: (['input', 'temporary', 'output'] as const).map((role) =>
+      ({ shape: [160_000], dtype: 'f32', role })),
+    ops: [0, 1].map((at) => ({ kind: 'map', expression: double, inputs: [at], outs: [at + 1] })),
+  };
+  const load = (id: number): number => context.load({ id, program, bindings: [] }).temporaryBytes;
+  expect([load(1), load(1)]).toEqual([640_000, 640_000]);
+  expect(() => load(2)).toThrow(expect.objectContaining({ code: 'GPU_OUT_OF_MEMORY' }));
+  expect(context.info.programs).toBe(1);
+});

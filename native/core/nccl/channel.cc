@@ -46,6 +46,7 @@ class Channel final : public device::Channel {
   void join(const UniqueId& group, int32_t rank, int32_t ranks) {
     enter();
     checkDriver("making a stream", host_.driver.createStream(&stream_, cuda::kNonBlocking));
+    sharePool();
     Config config;
     check(host_, api_, "joining", api_.initialize(&comm_, ranks, group, rank, &config));
   }
@@ -87,6 +88,24 @@ class Channel final : public device::Channel {
 
  private:
   void enter() const { host_.driver.setContext(context_); }
+
+  // Ranks of one process may write into each other's buffers. NCCL enables peer access for that,
+  // which does not extend to a pool.
+  void sharePool() const {
+    const cuda::Api& driver = host_.driver;
+    int32_t count = 0;
+    cuda::PoolId pool = nullptr;
+    checkDriver("counting devices", driver.getDeviceCount(&count));
+    checkDriver("finding the pool", driver.getPool(&pool, host_.device));
+    for (int32_t index = 0; index < count; index++) {
+      cuda::DeviceId peer = 0;
+      int32_t isLinked = 0;
+      checkDriver("finding a peer", driver.getDevice(&peer, index));
+      if (peer != host_.device) driver.canAccessPeer(&isLinked, peer, host_.device);
+      const cuda::PoolAccess access{cuda::kLocationDevice, peer, cuda::kAccessReadWrite};
+      if (isLinked != 0) checkDriver("sharing the pool", driver.setPoolAccess(pool, &access, 1));
+    }
+  }
 
   void checkDriver(const char* doing, cuda::Status status) const {
     if (status != cuda::kSuccess) throw cuda::failureOf(host_.name, doing, status);

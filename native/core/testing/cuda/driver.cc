@@ -178,6 +178,7 @@ FUNCTION(cuCtxDestroy_v2, hipCtxDestroy)(Context* context) {
 FUNCTION(cuDevicePrimaryCtxRetain, )(Context** context, int device) {
   static std::map<int, Context> primaries;
   *context = &primaries[device];
+  (*context)->device = device;
   (*context)->isPrimary = true;
   return statusOf("primary");
 }

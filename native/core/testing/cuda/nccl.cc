@@ -68,6 +68,11 @@ void receive(Comm& comm, Task& task) {
   Task* const sent = runningTask(comm.group.ranks.at(task.peer), Kind::send, comm.rank);
   if (sent == nullptr) return;
   if (sent->count != task.count) misused("a send and its receive differ in length");
+  const Context& target = *comm.stream->context;
+  const int source = comm.group.ranks[task.peer]->stream->context->device;
+  if (source != target.device && !target.poolGuests.contains(source)) {
+    misused("a rank writes into a pool that it has no access to");
+  }
   std::memcpy(task.at, sent->at, 4 * task.count);
   sent->count = task.count = 0;
 }

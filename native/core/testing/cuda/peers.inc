@@ -40,6 +40,10 @@ FUNCTION(cuDeviceGetDefaultMemPool, hipDeviceGetDefaultMemPool)(intptr_t* pool, 
 }
 
 FUNCTION(cuMemPoolSetAccess, hipMemPoolSetAccess)(intptr_t pool, const int* access, size_t count) {
+  if (current->isPrimary && pool == current->device + 1) {
+    current->poolGuests.insert(access[1]);
+    return 0;
+  }
   const int readWrite[] = {1, current->device, 3};
   if (count != 1 || !std::equal(access, access + 3, readWrite)) misused("other access to a pool");
   current->peerPools.insert(static_cast<int>(pool - 1));

@@ -38,6 +38,8 @@ struct Context {
   // Devices whose memory it may use, and those whose pool it may.
   std::set<int> peers, peerPools;
   bool isPrimary = false;
+  // Of a primary one: the devices that may use its device's pool.
+  std::set<int> poolGuests;
 };
 
 struct Stream {

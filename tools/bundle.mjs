@@ -1,14 +1,18 @@
 /**
  * Packs what runs into one archive for machines without Node, npm or a compiler: this Node, the
  * built packages with the addon, ahead-of-time kernels, the kits of backends and the benchmarks.
- * The archive unpacks to a folder; `ganglion` in it needs nothing but the C library.
+ * The archive unpacks to a folder; `ganglion` in it needs the C and C++ libraries, in the
+ * versions of the machine that made it or later ones.
  */
 import { statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { packBundle, SUFFIXES } from './bundle/pack.mjs';
 import { fail, readOptions } from './command/options.mjs';
 import { root } from './bootstrap/paths.mjs';
-import { buildKernels, KERNELS_FOLDER, SCRIPT_OPTIONS, SCRIPT_USAGE } from './kernels/build.mjs';
+import {
+  buildKernels, KERNELS_FOLDER, SCRIPT_OPTIONS, SCRIPT_USAGE, toolchainOf,
+} from './kernels/build.mjs';
+import { TARGETS } from './kernels/targets.mjs';
 
 const TARGET = 'linux-x64';
 const USAGE = `npm run bundle -- [--target ${TARGET}] [--out FILE] [--script FILE] [--workers N]
@@ -41,7 +45,10 @@ try {
   await buildKernels(values);
   packBundle(root, { name: `ganglion-${target}`, file, kernels: KERNELS_FOLDER });
   const megabytes = (statSync(file).size / 1e6).toFixed(1);
-  process.stdout.write(`${basename(file)}: ${megabytes} MB\n`);
+  const lacked = TARGETS.filter((each) => typeof toolchainOf(each) === 'string')
+    .map(({ name }) => name).join(', ');
+  const caveat = lacked && `, without kernels for ${lacked}: such a host needs NVRTC or hipRTC`;
+  process.stdout.write(`${basename(file)}: ${megabytes} MB${caveat}\n`);
 } catch (error) {
   fail(`no bundle: ${error.message}`, 1);
 }

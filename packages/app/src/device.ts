@@ -2,7 +2,8 @@
  * The device module of a run: what kernel actors import to make their backend. This module's own
  * URL says which.
  *
- * `?driver=NAME&module=<URL>` is the first device of a driver. Without it the backend is the cpu:
+ * `?driver=NAME&module=<URL>` is the first device of a driver, with `bf16` for a run that has
+ * such products. Without it the backend is the cpu:
  * `?native=<URL>` names the kernels to inject, with `threads=N` and `oversubscribe` for how many
  * threads they compute on; without them it runs WebAssembly and TypeScript (decision 0003).
  */
@@ -27,5 +28,5 @@ const driver = searchParams.get('driver') ?? '';
 
 /** The backend of this thread. */
 export const device: BackendFactory = isDriver(driver)
-  ? await DRIVERS[driver].load(searchParams.get('module') ?? '')
+  ? await DRIVERS[driver].load(searchParams.get('module') ?? '', searchParams.has('bf16'))
   : await cpuDevice();

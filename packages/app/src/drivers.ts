@@ -11,8 +11,12 @@ export const DEFAULT_NATIVE = '@ganglion/native';
 interface Driver {
   /** What it is reached through. */
   readonly package: string;
-  /** The backend of its first device. @param module URL of the package */
-  load(module: string): Promise<BackendFactory>;
+  /**
+   * The backend of its first device.
+   * @param module URL of the package
+   * @param hasBf16 without, it keeps the numeric profile that it shares with other devices
+   */
+  load(module: string, hasBf16: boolean): Promise<BackendFactory>;
 }
 
 export type DriverName = 'opencl' | 'vulkan' | 'cuda' | 'rocm' | 'metal';
@@ -28,7 +32,8 @@ export const DRIVERS: Readonly<Record<DriverName, Driver>> = Object.freeze({
   },
   cuda: {
     package: DEFAULT_NATIVE,
-    load: async (module: string) => cuda({ driver: await loadDriver(module, 'cuda') }),
+    load: async (module: string, tensorCores: boolean) =>
+      cuda({ driver: await loadDriver(module, 'cuda'), tensorCores }),
   },
   rocm: {
     package: DEFAULT_NATIVE,

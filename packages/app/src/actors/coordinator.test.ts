@@ -347,6 +347,24 @@ describe('coordinator of a resident run', () => {
     expect(store.weightsHash()).toBe(await expectedHash(5));
   });
 
+  it('COORDINATOR-1: gets on where losses come more often than an advance would end', async () => {
+    const { coordinator, peers, store, kernel } = await setUpResident();
+    kernel.onRun = (_, count) => (count % 7 === 0 ? restarted() : undefined);
+    await coordinator.advance(peers, 9, always);
+    expect(store.weightsHash()).toBe(await expectedHash(9));
+  });
+
+  it('COORDINATOR-2: asks for no batch once it has ended', async () => {
+    const { coordinator, peers, kernel, layers } = await setUpResident();
+    const [layer] = layers as [FakeLayer];
+    // It ends while its first step links again.
+    kernel.onAsk = (message) => void (layer.incarnation += message === 'write' ? 1 : 0);
+    const steps: number[] = [];
+    const loader = { ask: { batch: async ({ step }: { step: number }) => steps.push(step) } };
+    await coordinator.advance({ ...peers, loader }, 2, () => layer.asked < 2);
+    expect([layer.asked, steps]).toEqual([2, []]);
+  });
+
   it('RESIDENT-2: commits nothing of a context that was given programs and no state', async () => {
     const { coordinator, peers, store, kernel, layers } = await setUpResident();
     const [layer] = layers as [FakeLayer];

@@ -4,7 +4,7 @@
  *
  * COORDINATOR-1: a step that lost an actor is done again from the committed generation; every
  *   message of the lost attempt has been answered before, so nothing of it is still being written.
- *   A resident run commits the steps of one `advance` together, and does them again together.
+ *   A resident run commits the steps of one `advance` together, and half as many after each loss.
  * COORDINATOR-2: an incarnation that has ended sends nothing after its successor has started.
  * COORDINATOR-3: a step is run only with the segments of the layer actors' incarnations of now
  *   (NUMERICS-N8).
@@ -80,7 +80,7 @@ const RUN_DONE = 0;
 /** Program numbers of a kernel actor. */
 const STAGE = 0;
 const UPDATE = 1;
-const CHUNKS = 2;
+const FORWARDS = 2;
 
 /** Attempts at one step: more than a supervisor allows restarts. */
 const ATTEMPTS_MAX = 32;
@@ -169,11 +169,13 @@ export class Coordinator {
   async #residentSteps(
     resident: ResidentState,
     peers: Peers,
-    to: number,
+    goal: number,
     isCurrent: () => boolean,
   ): Promise<void> {
     const kernel = kernelOf(peers, 0);
     const from = this.#store.committed;
+    // Or losses that come more often than commits would stop the run.
+    const to = from + Math.max(1, Math.floor((goal - from) / 2 ** this.#redone));
     await this.#load(peers);
     await resident.restore(kernel, isCurrent);
     for (let step = from; step < to && isCurrent(); step += 1) {
@@ -195,6 +197,7 @@ export class Coordinator {
     const writesStore = this.#resident === undefined;
     const parity = step % 2;
     const loaded = await this.#load(peers);
+    if (!isCurrent()) return;
     await this.#fill(peers, step);
     if (!isCurrent()) return;
     if (step + 1 < to) this.#prefetch = prefetch(peers, step + 1);
@@ -214,9 +217,12 @@ export class Coordinator {
   async #predict(peers: Peers, step: number, isCurrent: () => boolean): Promise<void> {
     const loaded = await this.#load(peers);
     await this.#resident?.restore(kernelOf(peers, 0), isCurrent);
-    if (!isCurrent()) return;
-    await settleAll(loaded.kernels.flatMap(({ chunks }, kernel) =>
-      chunks.map((_, chunk) => run(peers, loaded, kernel, CHUNKS + chunk, step % 2))));
+    await settleAll(loaded.kernels.map(async ({ forwards }, kernel) => {
+      for (const [at, { bindings }] of forwards.entries()) {
+        for (let set = step % 2; set < bindings.length && isCurrent(); set += 2)
+          await run(peers, loaded, kernel, FORWARDS + at, set);
+      }
+    }));
   }
 
   async #fill(peers: Peers, step: number): Promise<void> {
@@ -242,7 +248,7 @@ export class Coordinator {
       const actor = kernelOf(peers, kernel);
       const { incarnation } = actor;
       if (incarnations[kernel] === incarnation) return;
-      const programs: readonly BoundProgram[] = [bound.stage, bound.update, ...bound.chunks];
+      const programs: readonly BoundProgram[] = [bound.stage, bound.update, ...bound.forwards];
       for (const [id, { program, bindings }] of programs.entries()) {
         const places = bindings.map((set) => set.map(placeOf));
         resultOf(await actor.ask.load({ id, program, bindings: places }));

@@ -21,8 +21,8 @@ export interface BoundKernel {
   readonly stage: BoundProgram;
   /** Sets by the generation that is read. */
   readonly update: BoundProgram;
-  /** One for each chunk; sets by generation. */
-  readonly chunks: readonly BoundProgram[];
+  /** One for each size of chunks, which so share temporaries; set 2 × chunk + generation. */
+  readonly forwards: readonly BoundProgram[];
 }
 
 /** Sizes that bindings need beside the blocks. */
@@ -55,9 +55,10 @@ export function bindKernel(
       program: own.update.program,
       bindings: both.map((parity) => bindUpdate(all, own, blocks, parity)),
     },
-    chunks: own.chunks.map((chunk) => ({
-      program: chunk.forward.program,
-      bindings: both.map((parity) => bindChunk(chunk, memory.logits, blocks, sizes, parity)),
+    forwards: [...new Set(own.chunks.map(({ forward }) => forward))].map((forward) => ({
+      program: forward.program,
+      bindings: own.chunks.filter((chunk) => chunk.forward === forward).flatMap((chunk) =>
+        both.map((parity) => bindChunk(chunk, memory.logits, blocks, sizes, parity))),
     })),
   };
 }

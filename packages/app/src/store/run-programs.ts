@@ -135,12 +135,15 @@ function sliceOf(size: number, kernels: number, kernel: number): Range {
 const CHUNK_ROWS_MIN = 256;
 /** Forward launches over all held-out samples at most. */
 const CHUNKS_MAX = 64;
+/** Above both: labels of one launch at most, unless a batch has more. Each has a row of logits. */
+const CHUNK_LABELS_MAX = 8_192;
 
 function forwardChunks(
   segments: readonly Segment[],
-  { heldOut, shared, precision }: RunShape,
+  { batch, heldOut, labelsPerSample, shared, precision }: RunShape,
 ): readonly Chunk[] {
-  const rows = Math.max(CHUNK_ROWS_MIN, Math.ceil(heldOut / CHUNKS_MAX));
+  const rowsMax = Math.max(batch, Math.floor(CHUNK_LABELS_MAX / labelsPerSample));
+  const rows = Math.min(rowsMax, Math.max(CHUNK_ROWS_MIN, Math.ceil(heldOut / CHUNKS_MAX)));
   const linked = new Map<number, ForwardStage>();
   const chunks: Chunk[] = [];
   for (let first = 0; first < heldOut; first += rows) {

@@ -65,11 +65,12 @@ export async function referenceRun(options: ReferenceRunOptions): Promise<Refere
     return {
       stage: load(backend, bound.stage),
       update: load(backend, bound.update),
-      chunks: bound.chunks.map((chunk) => load(backend, chunk)),
+      forwards: bound.forwards.map((forward) => ({ ...forward, run: load(backend, forward) })),
     };
   });
   const losses = trainSteps(store, plan, definition, steps, kernels);
-  for (const { chunks } of kernels) for (const chunk of chunks) chunk(steps % 2);
+  for (const { bindings, run } of kernels.flatMap(({ forwards }) => forwards))
+    for (let set = steps % 2; set < bindings.length; set += 2) run(set);
   const predictions = [...store.i32(plan.blocks.predictions)];
   const labels = store.i32(plan.blocks.data.labels)
     .subarray((data.count - data.heldOut) * labelsPerSample(data));

@@ -26,6 +26,8 @@ export interface DeviceRequest {
   /** Threads that each worker computes on. */
   readonly threads: number;
   readonly oversubscribe: boolean;
+  /** Whether the run has products of bf16. */
+  readonly hasBf16: boolean;
 }
 
 /** Names that `--device` takes. */
@@ -73,7 +75,7 @@ export async function chooseDevice(request: DeviceRequest): Promise<ChosenDevice
 /** Opens the device for a moment, so that one that is not there is refused here. */
 async function chooseDriver(
   name: DriverName,
-  { native, module: from }: DeviceRequest,
+  { native, module: from, hasBf16 }: DeviceRequest,
 ): Promise<ChosenDevice> {
   const driver = DRIVERS[name];
   const isNative = driver.package === DEFAULT_NATIVE;
@@ -83,7 +85,7 @@ async function chooseDriver(
   }
   const module = installed((isNative && native) || driver.package, from, name);
   try {
-    const factory = await driver.load(module);
+    const factory = await driver.load(module, hasBf16);
     const arena = createHostArena({ id: 0, sizeBytes: 1 });
     const backend = factory({ arenas: [arena], allocator: createAllocator({ arena }) });
     const { info, capabilities } = backend;
@@ -91,6 +93,7 @@ async function chooseDriver(
     const device = new URL('../device.js', import.meta.url);
     device.searchParams.set('driver', name);
     device.searchParams.set('module', module);
+    if (hasBf16) device.searchParams.set('bf16', 'true');
     return {
       backend: { module: device.href, name: FACTORY },
       name,

@@ -99,7 +99,8 @@ it.for(['cuda', 'rocm'] as const)(
     process.env['GANGLION_FAKE_CUDA'] = 'launchGraph@30=700';
     const { result, events } = await run({ name: device, device });
     delete process.env['GANGLION_FAKE_CUDA'];
-    expect(result.summary).toMatchObject({ weightsHash: expected, restarts: 1 });
+    expect(result.summary)
+      .toMatchObject({ weightsHash: expected, profile: 'fma-f32', restarts: 1 });
     expect(events.filter(({ kind }) => kind === 'restart')).toMatchObject([{ report: {
       child: `GPU/${device}/kernel-0`,
       text: expect.stringMatching(/^GPU_DEVICE_FAILED: .*: a kernel used memory that is not there/),
@@ -124,6 +125,7 @@ it.for(['cpu', 'cuda'] as const)(
       const { result, events } = await run({ name, device, workers, epochs: 3 }, BF16_GPT);
       expect(events.flatMap((event) => (event.kind === 'progress' ? [event.progress.loss] : [])))
         .toEqual(losses.map((loss) => expect.closeTo(loss, 2)));
+      expect(result.summary?.profile).toBe(device === 'cuda' ? 'fma-f32+sm_90-bf16' : 'fma-f32');
       hashes.add(result.summary?.weightsHash);
     }
     expect(hashes.size).toBe(1);

@@ -49,7 +49,9 @@ export async function prepare(
   const definition = { ...loaded, epochs: options.epochs ?? loaded.epochs };
   const workers = workersOf(options, definition, cpuCount);
   const { device: name, native, threads, oversubscribe } = options;
-  const device = await chooseDevice({ device: name, native, module, threads, oversubscribe });
+  const device = await chooseDevice({
+    device: name, native, module, threads, oversubscribe, hasBf16: definition.precision === 'bf16',
+  });
   const plan = planRun(definition, workers, device);
   const folder = new RunFolder({ runs: options.runs, name: options.name ?? nameOf(module) });
   const exists = await folder.exists();

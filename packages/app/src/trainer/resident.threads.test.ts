@@ -54,15 +54,16 @@ it('PLAN-2: a step copies its batch there and its losses back, and no state', as
 });
 
 it(
-  'GPT-2 124M is planned, lowered, launched and checkpointed within every limit',
+  'GPT-2 124M is planned, lowered, launched, evaluated and checkpointed within every limit',
   { tags: 'long', timeout: 300_000 },
   async ({ skip }) => {
     if (totalmem() < 12 * 2 ** 30) return skip('its checkpoint needs a machine of 12 GiB');
-    const [steps, tokens, weights] = [6, 8 * 1_024, 124_373_760];
+    const [steps, chunks, tokens, weights] = [6, 4, 8 * 1_024, 124_373_760];
+    const heldOut = chunks * 4 * tokens;
     const { allocate, write, read, start, commits } = await count('gpt2.js');
-    expect(write).toBe(STATE_BYTES * weights + steps * (8 * tokens + HYPER_BYTES));
-    expect(read).toBe(commits * STATE_BYTES * weights + steps * 4 * tokens);
-    expect(start).toBe(2 * steps);
+    expect(write).toBe(STATE_BYTES * weights + steps * (8 * tokens + HYPER_BYTES) + heldOut);
+    expect(read).toBe(commits * STATE_BYTES * weights + steps * 4 * tokens + heldOut);
+    expect(start).toBe(2 * steps + chunks);
     expect(allocate).toBeLessThan(20 * 2 ** 30);
   },
 );

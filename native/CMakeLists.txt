@@ -118,6 +118,11 @@ else()
   target_include_directories(ganglion_native PRIVATE ${CMAKE_JS_INC})
   target_compile_definitions(ganglion_native PRIVATE NAPI_VERSION=8)
   target_link_libraries(ganglion_native PRIVATE core ${CMAKE_JS_LIB})
+  # Most files here are short, and their time is that of these headers.
+  set(headers <algorithm> <functional> <map> <memory> <optional> <stdexcept> <string>
+    <unordered_map> <vector>)
+  target_precompile_headers(core PRIVATE ${headers})
+  target_precompile_headers(ganglion_native PRIVATE ${headers})
   # Not part of the package.
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/core/testing AND CMAKE_SYSTEM_NAME STREQUAL Linux)
     include(core/testing/cuda/fakes.cmake)

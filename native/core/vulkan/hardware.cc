@@ -98,7 +98,7 @@ device::Info infoOf(const Properties& properties, const Hardware& hardware) {
                                   limits.maxComputeWorkGroupCount + 3);
   if (properties.floats.denormPreserve[1] != 0) info.features.push_back("DenormPreserve");
   if (properties.floats.signedZeroInfNanPreserve[1] != 0) {
-    info.features.push_back("SignedZeroInfNanPreserve");
+    info.features.emplace_back("SignedZeroInfNanPreserve");
   }
   if (properties.floats.roundingModeRte[1] != 0) info.features.push_back("RoundingModeRTE");
   if (hardware.hasFloat64) info.features.push_back("Float64");

@@ -14,7 +14,7 @@ import { readOptions } from './command/options.mjs';
 import { REMEDIES, capabilities } from './test/capabilities.mjs';
 import { countsOf, lackedBy, lostCases, readCounts, writeCounts } from './test/counts.mjs';
 import { summarize } from './test/reporter.mjs';
-import { PREPARE_BUDGET_MS, TOTAL_MS, suites } from './test/suites.mjs';
+import { PREPARE_BUDGET_MS, PROJECTS_WITH_LONG, TOTAL_MS, suites } from './test/suites.mjs';
 import { byReason, failureLines, lastLine, seconds } from './test/summary.mjs';
 
 const started = Date.now();
@@ -37,7 +37,8 @@ function runSuite({ project }, limitMs) {
   rmSync(file, { force: true });
   const begin = Date.now();
   const args = ['node_modules/vitest/vitest.mjs', 'run', '--project', project, '--passWithNoTests'];
-  args.push('--tagsFilter=!long', '--reporter=dot', '--reporter=./tools/test/reporter.mjs');
+  if (PROJECTS_WITH_LONG.includes(project)) args.push('--tagsFilter=!long');
+  args.push('--reporter=dot', '--reporter=./tools/test/reporter.mjs');
   const colour = process.stdout.isTTY ? {} : { NO_COLOR: '1', FORCE_COLOR: undefined };
   const env = { ...process.env, ...colour, GANGLION_TEST_REPORT: file };
   const options = { cwd: root, env, stdio: ['ignore', 'inherit', 'inherit'], detached: true };

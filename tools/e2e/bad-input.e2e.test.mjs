@@ -27,7 +27,7 @@ function entry(name) {
   return pathToFileURL(inRoot('packages', 'app', 'dist', name)).href;
 }
 
-describe('bad input', () => {
+describe('bad input', { tags: 'long' }, () => {
   let place;
   let before;
   beforeAll(async () => {

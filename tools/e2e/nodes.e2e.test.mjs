@@ -48,7 +48,7 @@ test('APP_NODE_ENDED: three commands make a cluster; one leaves, one is frozen o
   expect(await a.ended).toMatchObject({ status: 0 });
 });
 
-test('what is wrong with a line is one sentence', async () => {
+test('what is wrong with a line is one sentence', { tags: 'long' }, async () => {
   place = makeFolder();
   const [port] = await freePorts(1);
   const listen = `tcp://127.0.0.1:${port}`;

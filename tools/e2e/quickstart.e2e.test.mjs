@@ -62,7 +62,7 @@ describe('quickstart', () => {
     expect(summary.weightsHash).toMatch(/^[0-9a-f]{64}$/);
   });
 
-  test('gives the same weights with one worker and with two', () => {
+  test('gives the same weights with one worker and with two', { tags: 'long' }, () => {
     quickstart('--epochs', '1', '--name', 'one', '--workers', '1');
     quickstart('--epochs', '1', '--name', 'two', '--workers', '2');
     expect(summaryOf('one').weightsHash).toBe(summaryOf('two').weightsHash);

@@ -6,6 +6,9 @@ export const TOTAL_MS = minutes(15);
 /** Spent by tools/bootstrap.mjs before the tests start. */
 export const PREPARE_BUDGET_MS = minutes(3);
 
+/** Their tests with the tag `long` are left to `npm run verify`. */
+export const PROJECTS_WITH_LONG = Object.freeze(['simulation', 'threads', 'processes']);
+
 /** `project` is a vitest project of vitest.config.ts. */
 export const suites = Object.freeze([
   { project: 'unit', title: 'unit', budgetMs: minutes(2.5) },

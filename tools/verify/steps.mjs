@@ -2,6 +2,7 @@
 import { npmCommand, root } from '../bootstrap/paths.mjs';
 import { toolchainOf } from '../kernels/build.mjs';
 import { TARGETS } from '../kernels/targets.mjs';
+import { PROJECTS_WITH_LONG } from '../test/suites.mjs';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -104,7 +105,7 @@ export const steps = (published) => [
     fix: 'BUNDLE-2: find what has grown, with tar -tvf .bootstrap/bundle.tar.gz',
     skip: () => (`${process.platform}-${process.arch}` === 'linux-x64' ? undefined : 'linux-x64'),
   },
-  ...['simulation', 'threads', 'processes'].map((project) => ({
+  ...PROJECTS_WITH_LONG.map((project) => ({
     name: `long tests of ${project}`,
     command: tool('vitest', 'run', '--project', project, '--tagsFilter=long', '--reporter=dot'),
     fix: `npx vitest run --project ${project} -t NAME runs one`,

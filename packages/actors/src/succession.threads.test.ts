@@ -119,7 +119,9 @@ describe('a worker that dies', () => {
     expect(await dying).toMatchObject({ code: 'ACTORS_RESTARTED' });
   });
 
-  test('ACTORS-W2: ten deaths, 10,000 children on the worker: the tree stands', async () => {
+  test('ACTORS-W2: ten deaths, 10,000 children on the worker: the tree stands', {
+    tags: 'long',
+  }, async () => {
     await start(LONG_MS);
     const tree = await system.supervise('Tree', supervisor({
       children: [

@@ -372,7 +372,7 @@ describe('supervise', () => {
   });
 });
 
-describe('failures under load', () => {
+describe('failures under load', { tags: 'long' }, () => {
   test('restarts in the middle of traffic lose the message in hand only', async () => {
     const system = lasting;
     const tree = await system.supervise(

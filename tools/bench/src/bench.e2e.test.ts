@@ -138,7 +138,7 @@ test.for([
     .toBe(true);
 });
 
-test('bare threads with a MessagePort do the work of crossworker', () => {
+test('bare threads with a MessagePort do the work of crossworker', { tags: 'long' }, () => {
   const { status, out, err } = bench(
     'actors', '--case', 'crossworker', '--size', 'small', '--peer', 'messageport', '--samples', '1',
     '--json',
@@ -159,7 +159,8 @@ test.for([
   ['remote', 'count', 'throughput', ['ws'], 20_000],
   ['remote', 'pingpong', 'round_trip', ['erlang', 'ws'], 200],
   ['remote', 'bulk', 'bandwidth', ['erlang', 'net'], 16],
-] as const)('%s/%s is also the %s of %j', ([suite, name, metric, peers, amount], { skip }) => {
+] as const)('%s/%s is also the %s of %j', { tags: 'long' }, (row, { skip }) => {
+  const [suite, name, metric, peers, amount] = row;
   const { status, out, err } = bench(
     suite, '--case', name, '--size', 'small', '--peer', peers.join(), '--samples', '1', '--json',
   );

@@ -318,7 +318,6 @@ describe('coordinator of a resident run', () => {
 
   it.each(['failed', 'replaced', 'optimizer'] as const)(
     'RESIDENT-2, NUMERICS-N7: no bit depends on the message at which an actor is lost: %s',
-    { tags: 'long' },
     async (loss) => {
       const expected = await referenceRun({ definition: small, kernels: 1, steps: 2 });
       let asks = Infinity;

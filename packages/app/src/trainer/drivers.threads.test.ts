@@ -91,6 +91,7 @@ function fakesOf(platform: string): string | undefined {
 
 it.for(['cuda', 'rocm'] as const)(
   'NUMERICS-N6, LOSS-2: a fake %s, of which a kernel fails, gives the bits of native kernels',
+  { tags: 'long' },
   async (device, { skip }) => {
     const folder = fakesOf(device);
     if (folder === undefined) return skip('no fakes: build the addon on Linux');

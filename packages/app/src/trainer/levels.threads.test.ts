@@ -42,7 +42,7 @@ afterAll(async () => {
 
 beforeEach(({ skip }) => skip(typeof found === 'string', String(found)));
 
-describe('NUMERICS-N6: each level in turn, named in the environment', () => {
+describe('NUMERICS-N6: each level in turn, named in the environment', { tags: 'long' }, () => {
   const hashes = new Set<string | undefined>();
 
   // levels.test.ts has every combination, on one thread of JavaScript.

@@ -73,7 +73,7 @@ describe('a supervised run', () => {
     expect(expected.accuracy).toBeGreaterThan(0.6);
   });
 
-  it('NUMERICS-N4: gives the same bits on two and on three workers', async () => {
+  it('NUMERICS-N4: gives the same bits on two and on three workers', { tags: 'long' }, async () => {
     for (const workers of [2, 3]) {
       const watched = await run({ workers, name: `workers-${workers}` });
       expect(hashOf(watched)).toBe(expected.weightsHash);
@@ -106,7 +106,7 @@ describe('a supervised run', () => {
     expect(linked).toBeGreaterThanOrEqual(2);
   });
 
-  it('NUMERICS-N4: logs the same steps and losses in every run', async () => {
+  it('NUMERICS-N4: logs the same steps and losses in every run', { tags: 'long' }, async () => {
     const steps = Array.from({ length: STEPS / 10 }, (_, line) => 10 * (line + 1));
     const lines = steps.map((step) => [
       step, expected.losses.slice(step - 10, step).reduce((sum, loss) => sum + loss, 0) / 10,
@@ -187,7 +187,7 @@ async function runUntil(
   return result.step;
 }
 
-describe('a run folder', () => {
+describe('a run folder', { tags: 'long' }, () => {
   it('holds summary, metrics and one checkpoint, and nothing else', async () => {
     await run({ workers: 1, name: 'folder' });
     expect((await readdir(join(runs, 'folder'))).toSorted()).toEqual([

@@ -135,7 +135,7 @@ function compile(source: string): string {
   return transformSync(source, { jsc }).code;
 }
 
-describe('CLUSTER-C9: the checks notice a node that', () => {
+describe('CLUSTER-C9: the checks notice a node that', { tags: 'long' }, () => {
   it.each(MISTAKES)('$name', async (mistake) => {
     const Node = await mutatedRaftNode(mistake, compile);
     expect(() => runSeeds(SEEDS, { Node })).toThrow(/^seed \d+: AssertionError/);

@@ -20,7 +20,7 @@ test('ACTORS-W4: with stealing, crashes and restarts the account is exact', opti
 
 test('ACTORS-W1, -W4: when workers die, only what they had in hand is lost', options, async () => {
   const run = await runAccount({ seconds: 10, workers: 3, killMs: 400, seed: 2 });
-  expect([run, isExact(run)]).toEqual([run, true]);
+  expect(isExact(run) || JSON.stringify(run)).toBe(true);
   expect(Math.min(run.crashes, run.deaths, run.moves)).toBeGreaterThan(0);
   expect(run.returned).toBeGreaterThanOrEqual(run.crashes);
 });

@@ -157,10 +157,14 @@ export class SlotSurvey {
         lost.delete(slot);
       }
     }
-    const rest: number[] = [];
-    const first = slots.find((slot) => lost.has(slot) && !lost.has(before.get(slot) ?? 0));
-    for (let slot = first ?? 0; lost.delete(slot); slot = after(slot)) rest.push(slot);
-    return [...rest.toReversed(), ...turned.toReversed(), ...lost];
+    // The rest of the stack is not the only chain: the message in hand is one of its own.
+    const heads = slots.filter((slot) => lost.has(slot) && !lost.has(before.get(slot) ?? 0));
+    const rest = heads.flatMap((head) => {
+      const chain: number[] = [];
+      for (let slot = head; lost.delete(slot); slot = after(slot)) chain.push(slot);
+      return chain.toReversed();
+    });
+    return [...rest, ...turned.toReversed(), ...lost];
   }
 }
 

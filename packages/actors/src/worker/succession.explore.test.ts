@@ -22,7 +22,10 @@ const CANCELLED = 15;
 /** Messages that were handled, by the place of their receiver. */
 let handled: [number[], number[], number[], number[]] = [[], [], [], []];
 
-const passed = { pass: { n: u32 }, read: reply(u32), arm: {}, disarm: {}, end: {} };
+/** What other threads do during the turn of an `echo`. */
+let meanwhile = (): void => undefined;
+
+const passed = { pass: { n: u32 }, echo: {}, read: reply(u32), arm: {}, disarm: {}, end: {} };
 
 /** Notes a message, and sends it on to two others. */
 const Relay = actor(import.meta.url, 'Relay', {
@@ -33,6 +36,10 @@ const Relay = actor(import.meta.url, 'Relay', {
       handled[self.state.place]?.push(n);
       self.state.near?.tell.pass({ n });
       self.state.far?.tell.pass({ n });
+    },
+    echo: (self) => {
+      meanwhile();
+      self.ref.tell.pass({ n: 0 });
     },
     read: (self, message) => message.reply(self.state.place),
     arm: (self) => {
@@ -284,6 +291,33 @@ function relaying(): DeathScenario {
       await stage.time.run(ASK_TIMEOUT_MS);
       const outcome = await asked;
       expect(outcome).toBeOneOf([1, 'ACTORS_RESTARTED']);
+      await allWell(stage, actors);
+    },
+  };
+}
+
+/** A relay sends to itself, and so takes mail off its stack while it has a message in hand. */
+function echoing(): DeathScenario {
+  const sent: number[] = [];
+  let actors: readonly ActorRef<typeof Relay>[] = [];
+  return {
+    async run(stage) {
+      const relay = stage.spawn(NEAR, { place: 1 });
+      actors = [relay];
+      relay.tell.echo();
+      // The numbers of the next slots say nothing of the order of their messages.
+      const { slots } = stage.main.mail;
+      for (const slot of [slots.take(), slots.take(), slots.take()]) slots.give(slot);
+      meanwhile = () => stage.asOthers(() => {
+        for (const n of [1, 2, 3, 4]) {
+          relay.tell.pass({ n });
+          sent.push(n);
+        }
+      });
+      await stage.settle();
+    },
+    async check(stage) {
+      isWhole(handled[1].filter((n) => n !== 0), sent);
       await allWell(stage, actors);
     },
   };
@@ -596,6 +630,9 @@ describe('a worker that dies at any access', { tags: 'long', timeout: 120_000 },
   test('ACTORS-W1, -O5: the asks of an actor that ends, end', async () =>
     expect(await dieEverywhere(ending)).toBeGreaterThan(100));
 });
+
+test('ACTORS-W1, SURVEY-2: mail that is taken in within a handler keeps its order', async () =>
+  expect(await dieEverywhere(echoing)).toBeGreaterThan(100));
 
 /** Of each scenario; thousands of others were run when this was written. */
 const PAIRS = 25;

@@ -10,6 +10,8 @@ export const BIG_ACTORS = 120;
 /** Park and Miller's generator, which peers/erlang/big.erl uses too. */
 const MULTIPLIER = 16_807;
 const MODULUS = 2_147_483_647;
+const QUOTIENT = Math.floor(MODULUS / MULTIPLIER);
+const REMAINDER = MODULUS % MULTIPLIER;
 
 const sinkMessages = { done: {}, total: { received: u32 } };
 const pongMessages = { pong: {} };
@@ -67,8 +69,14 @@ export const BigActor = actor(import.meta.url, 'BigActor', {
   },
 });
 
+/** `random × MULTIPLIER mod MODULUS` in 32-bit integers, by Schrage's method. */
+function after(random: number): number {
+  const next = MULTIPLIER * (random % QUOTIENT) - REMAINDER * ((random / QUOTIENT) | 0);
+  return next + ((next >> 31) & MODULUS);
+}
+
 function pick(state: Many): ActorRef<typeof peerMessages> {
-  state.random = (state.random * MULTIPLIER) % MODULUS;
+  state.random = after(state.random);
   const other = state.others[state.random % state.others.length];
   if (other === undefined) throw new Error('an actor of big has met nobody');
   return other;

@@ -12,7 +12,7 @@ import type { Scheduler } from './scheduler.js';
 const STEP_MESSAGES = 512;
 const YIELD_MESSAGES = 10_000;
 const YIELD_MS = 1;
-const SPIN_MS = 0.03;
+const SPIN_MS = 0.05;
 /** Looks for work between two looks at the clock. */
 const LOOKS = 8;
 const SEQUENCE = ThreadBlock.word.turnSequence;
@@ -58,6 +58,8 @@ export class WorkerLoop {
         const idleMs = clock.look();
         this.scheduler.stealing.ask(idleMs);
         if (idleMs - yieldedMs < YIELD_MS && this.spinsToWork(idleMs)) continue;
+        // It may have been too soon before, and who sleeps unasked is woken only in a millisecond.
+        this.scheduler.stealing.ask(clock.look());
         clock.leave();
         await this.rest();
         sinceYield = 0;

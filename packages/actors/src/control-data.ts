@@ -20,7 +20,7 @@ export function controlDataOf(
   const { arenas, seed, askTimeoutMs, checks, cpus, clusterData } = options;
   const { turnReportMs, turnLimitMs, stackMiB, workerHeapMiB, workerYoungHeapMiB } = options;
   return {
-    sizes, buffer: region.buffer, outside,
+    sizes, shared: region.memory, outside,
     arenas, seed, askTimeoutMs, checks, cpus, clusterData,
     turnReportMs, turnLimitMs, stackMiB, workerHeapMiB, workerYoungHeapMiB,
   };

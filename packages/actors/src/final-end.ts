@@ -39,7 +39,7 @@ export class FinalEnd {
   /**
    * Ends an actor for good. `idLow` is stored and the mailbox closed atomically: who reaches the
    * block meanwhile finds its id gone, or its mailbox closed. All else here nobody looks at before
-   * `giveActor` publishes it (SPAWN-1).
+   * the return of its index publishes it (SPAWN-1).
    * @param exit of its relations, 0 if they were told before
    */
   end(index: number, reason: ExitReason, error: unknown, exit = 0): void {
@@ -50,7 +50,7 @@ export class FinalEnd {
     words[block + PHASE] = Phase.free;
     // The high word first: whoever finds the two torn and takes the next id meets no earlier one.
     words[block + ID_HIGH] = next.high;
-    Atomics.store(words, block + ID_LOW, next.low);
+    this.thread.mail.atomics.store(block + ID_LOW, next.low);
     words[block + SIGNALS] = freshSignals(next.low, next.high);
     if (words[this.nameHints + index] !== 0) this.thread.names.ended(index);
     this.thread.relations.exits.ended(id, exit);
@@ -65,14 +65,14 @@ export class FinalEnd {
     words[block + SCHEDULED] = 0;
     words[block + HEIR] = 0;
     words[block + OWNER] = 0;
-    this.thread.memory.giveActor(index, generationOfId(next.low, next.high));
+    this.thread.memory.indices.give(this.thread.index, index, generationOfId(next.low, next.high));
   }
 
   /** Frees the text of the last exit. */
   freeDetail(block: number): void {
     // Only the owner stores one; the control thread may take it away meanwhile.
     if (this.words[block + EXIT_DETAIL] === 0) return;
-    const detail = Atomics.exchange(this.words, block + EXIT_DETAIL, 0);
+    const detail = this.thread.mail.atomics.exchange(block + EXIT_DETAIL, 0);
     if (detail !== 0) this.thread.heap.free(detail);
   }
 

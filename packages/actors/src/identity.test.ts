@@ -67,18 +67,18 @@ test('ACTORS-I2: the sequence passes 2^32, and a successor never repeats an id',
 
 test('ACTORS-I3: the 4,096 blocks of supervisors are apart from maxActors', () => {
   const memory = new SystemMemory({ ...steppedDefaults, maxActors: 3, workers: 1, node: 0 });
-  const users = [memory.takeActor(), memory.takeActor(), memory.takeActor()];
+  const users = [memory.indices.take(1), memory.indices.take(1), memory.indices.take(1)];
   expect(users).toEqual([1, 2, 3]);
   const exhausted = expect.objectContaining({ code: 'ACTORS_ACTORS_EXHAUSTED' }) as Error;
-  expect(() => memory.takeActor()).toThrow(exhausted);
-  const system = Array.from({ length: MAX_SYSTEM_ACTORS }, () => memory.takeSystemActor());
+  expect(() => memory.indices.take(1)).toThrow(exhausted);
+  const system = Array.from({ length: MAX_SYSTEM_ACTORS }, () => memory.indices.takeSystem());
   expect(new Set(system).size).toBe(4_096);
   expect(Math.min(...system)).toBeGreaterThan(3);
   expect(Math.max(...system)).toBeLessThan(memory.blockCount);
-  expect(() => memory.takeSystemActor()).toThrow(exhausted);
-  memory.giveActor(2, 1);
-  expect(() => memory.takeSystemActor()).toThrow(exhausted);
-  expect(memory.takeActor()).toBe(2);
+  expect(() => memory.indices.takeSystem()).toThrow(exhausted);
+  memory.indices.give(1, 2, 1);
+  expect(() => memory.indices.takeSystem()).toThrow(exhausted);
+  expect(memory.indices.take(1)).toBe(2);
 });
 
 test('ACTORS-S4: the heap is page-aligned, an actor 64 bytes, scratch 16', async () => {

@@ -11,7 +11,7 @@ import {
   SlotList,
   STACK_CLOSED,
 } from '@ganglion/memory';
-import { explore } from '@ganglion/memory/testing';
+import { explore, longsOver } from '@ganglion/memory/testing';
 import type { Outcome, Scenario, ThreadContext } from '@ganglion/memory/testing';
 import { describe, expect, it } from 'vitest';
 import { idLow } from './actor-id.js';
@@ -96,12 +96,14 @@ function memoryOver(words: Int32Array): SystemMemory {
     blockCount: 8,
     slots: { count: SIZES.slots, thread: dealt(words) },
     isWorker: (thread: number) => thread >= FIRST_WORKER_THREAD,
-    giveActor: (index: number) => free.put(index),
     heapWordOf: (index: number) => plan.sections.actorHeaps.word + index * HEAP_WORDS,
-    takeActor(): number {
-      const index = free.take();
-      if (index === INDEX_NONE) throw new Error('no index is free');
-      return index;
+    indices: {
+      give: (_thread: number, index: number) => free.put(index),
+      take(): number {
+        const index = free.take();
+        if (index === INDEX_NONE) throw new Error('no index is free');
+        return index;
+      },
     },
   } as unknown as SystemMemory; // its private fields are not reached by what runs here
 }
@@ -153,6 +155,7 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
   const thread = {
     index,
     words,
+    longs: longsOver(words),
     mail,
     memory,
     programs,

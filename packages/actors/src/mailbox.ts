@@ -13,16 +13,15 @@
  * MAILBOX-4: looks at `owner`, the id and the remote stack are plain loads where a stale answer
  *   is as good: only this thread can make `owner` this thread or end that; an id that changes now
  *   could have changed a moment later; mail that a look misses is announced by NOTICE-1, or was
- *   pushed by this sender before it moved here, which the hand-over orders. (An Atomics.load is a
- *   call in V8 11: 24 ns against 1.6.)
+ *   pushed by this sender before it moved here, which the hand-over orders.
  * MAILBOX-5: the remote stack is closed when its actor ends for good and open before the next one's
  *   id is seen. So a message is either found by the actor's end or refused to its sender.
  * MAILBOX-6 (ACTORS-W1): a slot has a target from when it is complete and about to be linked until
  *   it is released. The owner keeps the newest slot of a stack in its block while it turns that
  *   round, so that its successor finds the order again.
  */
-import { createReturnStacks, STACK_CLOSED } from '@ganglion/memory';
-import type { ReturnStacks, SlotPoolThread } from '@ganglion/memory';
+import { atomicsOf, createReturnStacks, STACK_CLOSED } from '@ganglion/memory';
+import type { ReturnStacks, SlotPoolThread, WordAtomics } from '@ganglion/memory';
 import { indexOfId } from './actor-id.js';
 import { ActorsError } from './errors.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
@@ -63,6 +62,7 @@ const BATCH_SHIFT = 3;
  */
 export class Mailboxes {
   readonly words: Int32Array;
+  readonly atomics: WordAtomics;
   readonly thread: number;
   readonly node: number;
   readonly slots: SlotPoolThread;
@@ -90,6 +90,7 @@ export class Mailboxes {
   ) {
     const { sections } = memory.region.plan;
     this.words = memory.region.words;
+    this.atomics = atomicsOf(this.words);
     this.thread = thread;
     this.node = memory.node;
     this.slots = memory.slots.thread(thread);
@@ -173,7 +174,8 @@ export class Mailboxes {
     return true;
   }
 
-  private openRemote(low: number, block: number): void {
+  /** Begins SENDING-1 with a credit of the remote end. @throws ActorsError ACTORS_MAILBOX_FULL */
+  openRemote(low: number, block: number): void {
     this.notices.enter(indexOfId(low));
     if (this.takeRemoteCredit(block)) return;
     this.notices.leave();
@@ -181,7 +183,7 @@ export class Mailboxes {
   }
 
   private takeBackRemote(block: number): void {
-    Atomics.sub(this.words, block + REMOTE_DEBT, 1);
+    this.atomics.add(block + REMOTE_DEBT, -1);
     this.notices.leave();
   }
 
@@ -265,7 +267,7 @@ export class Mailboxes {
     const surplus = 0 - this.words[block + LOCAL_DEBT];
     if (surplus <= 0) return;
     this.words[block + LOCAL_DEBT] = 0;
-    Atomics.sub(this.words, block + REMOTE_DEBT, surplus);
+    this.atomics.add(block + REMOTE_DEBT, 0 - surplus);
   }
 
   /** Owner only: true if a message waits. */
@@ -344,7 +346,7 @@ export class Mailboxes {
     for (;;) {
       const debt = this.words[block + REMOTE_DEBT];
       if (debt >= this.remoteHalf) return false;
-      if (Atomics.compareExchange(this.words, block + REMOTE_DEBT, debt, debt + 1) === debt)
+      if (this.atomics.compareExchange(block + REMOTE_DEBT, debt, debt + 1) === debt)
         return true;
     }
   }
@@ -354,7 +356,7 @@ export class Mailboxes {
       const debt = this.words[block + REMOTE_DEBT];
       const free = Math.min(this.batch || 1, this.remoteHalf - debt);
       if (free <= 0) return false;
-      if (Atomics.compareExchange(this.words, block + REMOTE_DEBT, debt, debt + free) === debt) {
+      if (this.atomics.compareExchange(block + REMOTE_DEBT, debt, debt + free) === debt) {
         this.words[block + LOCAL_DEBT] -= free;
         return true;
       }

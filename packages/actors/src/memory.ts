@@ -1,18 +1,13 @@
 /**
  * The shared memory of one actor system: one region, reserved at start, with every pool in it
- * (ARCHITECTURE M1). Owns the sizes of the sections and the free actor indices. Every thread
- * attaches with the same sizes.
+ * (ARCHITECTURE M1). Owns the sizes of the sections. Every thread attaches with the same sizes.
  */
 import {
   attachRegion,
   createBlockHeap,
-  createIndexQueue,
   createRegion,
   createSlotPool,
   blockHeapWords,
-  indexQueueCapacity,
-  indexQueueWords,
-  INDEX_NONE,
   planRegion,
   reportRegion,
   SLOT_CHUNK,
@@ -23,12 +18,14 @@ import {
 import type {
   BlockHeap,
   BlockHeapThread,
-  IndexQueue,
   Region,
   RegionPlan,
   RegionReportLine,
   SlotPool,
 } from '@ganglion/memory';
+import type { ArenaMemory } from '@ganglion/memory/contract';
+import { ActorIndices, indexSections } from './actor-indices.js';
+import type { IndexSection } from './actor-indices.js';
 import { ActorsError } from './errors.js';
 import {
   ActorBlock,
@@ -86,21 +83,12 @@ type SectionName =
   | 'actors'
   | 'actorHeaps'
   | 'scratch'
-  | 'freeActors'
-  | 'freeSystemActors'
+  | IndexSection
   | 'slots'
   | 'slotControl'
   | 'blockControl'
   | 'blocks';
 
-/**
- * Freed indices that wait before one is used again, so that a stale ref's generation is not the
- * next. Few, so that the blocks of short-lived actors stay in the cache: with 4,096 `skynet` took a
- * quarter more CPU time.
- */
-const REUSE_DELAY = 512;
-/** Indices that are taken between two looks at how many wait. */
-const TAKES_PER_LOOK = 64;
 /** What eight full mailboxes hold: 256 KiB of headers and short payloads, which a cache keeps. */
 const KEPT_CHUNKS_MAX = 32;
 const KEPT_SHARE = 8;
@@ -125,8 +113,7 @@ function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
     ...nameSections(sizes.names, blocks),
     ...timerSections(sizes.timers, blocks),
     ...relationSections(sizes.relations, blocks),
-    words('freeActors', indexQueueWords(indexQueueCapacity(blocks))),
-    words('freeSystemActors', indexQueueWords(indexQueueCapacity(blocks))),
+    ...indexSections(sizes.workers, blocks),
     words('slotControl', slotPoolWords(sizes.slots)),
     words('blockControl', blockHeapWords(sizes.heapMiB, threads)),
     { name: 'actors', count: blocks, elementBytes: ActorBlock.size },
@@ -147,27 +134,23 @@ export class SystemMemory {
   readonly mailboxCapacity: number;
   /** Actor blocks, user and system, and the unused block 0. */
   readonly blockCount: number;
-  private readonly freeActors: IndexQueue;
-  private readonly freeSystemActors: IndexQueue;
-  /** Whether more than REUSE_DELAY freed indices waited at the last look, and when the next is. */
-  private reuses = false;
-  private untilLook = 0;
+  readonly indices: ActorIndices;
   private readonly system: number;
   private readonly actorHeaps: number;
   private readonly actorHeapWords: number;
 
   /**
-   * @param buffer of the thread that reserved it; without, it is reserved now
-   * @param seen the words as this thread sees them, for explorations
+   * @param shared of the thread that reserved it; without, it is reserved now
+   * @param seen the views as this thread sees them, for explorations
    */
   constructor(
     sizes: MemorySizes,
-    buffer?: SharedArrayBuffer,
-    seen: (words: Int32Array) => Int32Array = (words) => words,
+    shared?: ArenaMemory,
+    seen: (region: Region) => Pick<Region, 'words' | 'longs'> = (region) => region,
   ) {
     const plan = planOf(sizes);
-    const region = buffer === undefined ? createRegion(plan) : attachRegion(plan, buffer);
-    this.region = { ...region, words: seen(region.words) };
+    const region = shared === undefined ? createRegion(plan) : attachRegion(plan, shared);
+    this.region = { ...region, ...seen(region) };
     this.sizes = sizes;
     this.node = sizes.node;
     this.mailboxCapacity = sizes.mailboxCapacity;
@@ -177,12 +160,7 @@ export class SystemMemory {
     this.system = sections.system.word;
     this.actorHeaps = sections.actorHeaps.word;
     this.actorHeapWords = sections.actorHeaps.elementWords;
-    const capacity = indexQueueCapacity(this.blockCount);
-    this.freeActors = createIndexQueue(words, { word: sections.freeActors.word, capacity });
-    this.freeSystemActors = createIndexQueue(words, {
-      word: sections.freeSystemActors.word,
-      capacity,
-    });
+    this.indices = new ActorIndices(this.region, sizes);
     this.slots = createSlotPool(words, {
       count: sizes.slots,
       slots: sections.slots.word,
@@ -209,51 +187,6 @@ export class SystemMemory {
     return this.actorHeaps + index * this.actorHeapWords;
   }
 
-  /** The index of a free block. @throws ActorsError ACTORS_ACTORS_EXHAUSTED */
-  takeActor(): number {
-    const { words } = this.region;
-    const used = this.system + SystemBlock.word.actorsUsed;
-    this.untilLook -= 1;
-    if (this.untilLook < 0) {
-      this.untilLook = TAKES_PER_LOOK;
-      this.reuses = this.freeActors.count() > REUSE_DELAY;
-    }
-    if (this.reuses) {
-      const index = this.freeActors.take();
-      if (index !== INDEX_NONE) return index;
-    }
-    const fresh = takeFresh(words, used, this.sizes.maxActors);
-    if (fresh !== 0) return fresh;
-    const index = this.freeActors.take();
-    if (index !== INDEX_NONE) return index;
-    throw new ActorsError(
-      'ACTORS_ACTORS_EXHAUSTED',
-      `all ${this.sizes.maxActors} actor blocks are in use (option maxActors)`,
-    );
-  }
-
-  /** The index of a supervisor's block. @throws ActorsError ACTORS_ACTORS_EXHAUSTED */
-  takeSystemActor(): number {
-    const fresh = takeFresh(
-      this.region.words,
-      this.system + SystemBlock.word.systemActorsUsed,
-      MAX_SYSTEM_ACTORS,
-    );
-    if (fresh !== 0) return this.sizes.maxActors + fresh;
-    const index = this.freeSystemActors.take();
-    if (index !== INDEX_NONE) return index;
-    throw new ActorsError(
-      'ACTORS_ACTORS_EXHAUSTED',
-      `all ${MAX_SYSTEM_ACTORS} supervisor blocks are in use`,
-    );
-  }
-
-  /** Gives back an index whose block is free, unless its last generation has been. */
-  giveActor(index: number, nextGeneration: number): void {
-    if (nextGeneration >= this.sizes.generations) return;
-    (index > this.sizes.maxActors ? this.freeSystemActors : this.freeActors).put(index);
-  }
-
   /** 1 + the highest user index that was ever used. */
   get actorsUsed(): number {
     return 1 + Atomics.load(this.region.words, this.system + SystemBlock.word.actorsUsed);
@@ -269,15 +202,6 @@ export class SystemMemory {
 function keptChunks(slots: number, threads: number): number {
   const share = Math.floor(slots / threads / SLOT_CHUNK / KEPT_SHARE);
   return Math.min(KEPT_CHUNKS_MAX, Math.max(1, share));
-}
-
-function takeFresh(words: Int32Array, counter: number, limit: number): number {
-  for (;;) {
-    // A plain load: a stale one fails in the next line, and at the limit the counter stays there.
-    const used = words[counter];
-    if (used >= limit) return 0;
-    if (Atomics.compareExchange(words, counter, used, used + 1) === used) return used + 1;
-  }
 }
 
 /** True if the heap will never have room for what it refused. */

@@ -14,8 +14,8 @@
  * NOTICE-4: who goes to sleep stores `sleeping`, then looks at its stacks; who pushes looks at
  *   `sleeping` after.
  */
-import { createReturnStacks } from '@ganglion/memory';
-import type { ReturnStacks } from '@ganglion/memory';
+import { atomicsOf, createReturnStacks } from '@ganglion/memory';
+import type { ReturnStacks, WordAtomics } from '@ganglion/memory';
 import { generationOfId, indexOfId } from './actor-id.js';
 import { ActorBlock, SystemBlock, ThreadBlock } from './layouts.js';
 import type { SystemMemory } from './memory.js';
@@ -39,6 +39,7 @@ const SIGNAL_GENERATION_MASK = (1 << 24) - 1;
 /** One thread's end. */
 export class Notices {
   readonly words: Int32Array;
+  readonly atomics: WordAtomics;
   readonly blocks: number;
   private readonly thread: number;
   private readonly threads: number;
@@ -55,6 +56,7 @@ export class Notices {
   constructor(memory: SystemMemory, thread: number) {
     const { sections } = memory.region.plan;
     this.words = memory.region.words;
+    this.atomics = atomicsOf(this.words);
     this.blocks = sections.actors.word;
     this.thread = thread;
     this.threads = sections.threads.word;
@@ -92,14 +94,14 @@ export class Notices {
   makeReady(index: number): void {
     const block = this.blocks + index * BLOCK_WORDS;
     const mine = STACKED + this.thread;
-    if (Atomics.compareExchange(this.words, block + READY, 0, mine) !== 0) return;
+    if (this.atomics.compareExchange(block + READY, 0, mine) !== 0) return;
     const owner = this.ownerOf(block);
     if (owner !== 0) {
       this.stack(owner, index);
       return;
     }
     // Nobody's: it stays marked, and who spawned it meanwhile is looked for once more.
-    Atomics.compareExchange(this.words, block + READY, mine, MARKED);
+    this.atomics.compareExchange(block + READY, mine, MARKED);
     this.forward(index);
   }
 
@@ -112,7 +114,7 @@ export class Notices {
     const owner = this.ownerOf(block);
     if (owner === 0) return;
     const mine = STACKED + this.thread;
-    if (Atomics.compareExchange(this.words, block + READY, MARKED, mine) === MARKED)
+    if (this.atomics.compareExchange(block + READY, MARKED, mine) === MARKED)
       this.stack(owner, index);
   }
 
@@ -121,7 +123,7 @@ export class Notices {
    * the heir, which stays.
    */
   private ownerOf(block: number): number {
-    return Atomics.load(this.words, block + OWNER) || Atomics.load(this.words, block + HEIR);
+    return this.atomics.load(block + OWNER) || this.atomics.load(block + HEIR);
   }
 
   /** Pushes an actor that this thread has marked as stacked. */
@@ -136,8 +138,8 @@ export class Notices {
    */
   announce(index: number, starts: boolean): void {
     const word = this.blocks + index * BLOCK_WORDS + READY;
-    if (starts) Atomics.compareExchange(this.words, word, 0, MARKED);
-    else if (Atomics.load(this.words, word) !== MARKED) return;
+    if (starts) this.atomics.compareExchange(word, 0, MARKED);
+    else if (this.atomics.load(word) !== MARKED) return;
     this.forward(index);
   }
 
@@ -147,7 +149,7 @@ export class Notices {
    */
   clearDropped(index: number, dead: number): void {
     const word = this.blocks + index * BLOCK_WORDS + READY;
-    Atomics.compareExchange(this.words, word, STACKED + dead, 0);
+    this.atomics.compareExchange(word, STACKED + dead, 0);
   }
 
   /**
@@ -155,7 +157,7 @@ export class Notices {
    * at it.
    */
   clearReady(block: number): void {
-    Atomics.store(this.words, block + READY, 0);
+    this.atomics.store(block + READY, 0);
   }
 
   /**
@@ -175,9 +177,9 @@ export class Notices {
     const word = this.blocks + index * BLOCK_WORDS + SIGNALS;
     const generation = generationOfId(low, high) & SIGNAL_GENERATION_MASK;
     for (;;) {
-      const seen = Atomics.load(this.words, word);
+      const seen = this.atomics.load(word);
       if (seen >>> SIGNAL_BITS !== generation) return false;
-      if (Atomics.compareExchange(this.words, word, seen, seen | bits) === seen) break;
+      if (this.atomics.compareExchange(word, seen, seen | bits) === seen) break;
     }
     this.makeReady(index);
     return true;
@@ -191,20 +193,20 @@ export class Notices {
     const words = this.words;
     const own = this.threads + this.thread * THREAD_WORDS;
     for (;;) {
-      const seen = Atomics.load(words, block + SIGNALS);
+      const seen = this.atomics.load(block + SIGNALS);
       const bits = seen & SIGNAL_BITS_MASK;
       if (bits === 0) return 0;
       words[own + ThreadBlock.word.takenLow] = words[block + ActorBlock.word.idLow];
       words[own + ThreadBlock.word.takenHigh] = words[block + ActorBlock.word.idHigh];
       words[own + ThreadBlock.word.takenSignals] = bits;
       const rest = seen & ~SIGNAL_BITS_MASK;
-      if (Atomics.compareExchange(words, block + SIGNALS, seen, rest) === seen) return bits;
+      if (this.atomics.compareExchange(block + SIGNALS, seen, rest) === seen) return bits;
     }
   }
 
   /** True if signals of an actor wait. */
   hasSignals(block: number): boolean {
-    return (Atomics.load(this.words, block + SIGNALS) & SIGNAL_BITS_MASK) !== 0;
+    return (this.atomics.load(block + SIGNALS) & SIGNAL_BITS_MASK) !== 0;
   }
 
   /** Ends what `takeSignals` began. */
@@ -228,11 +230,8 @@ export class Notices {
       index !== 0;
     ) {
       const next = this.reportStacks.next(index);
-      const bits = Atomics.exchange(
-        this.words,
-        this.blocks + index * BLOCK_WORDS + ActorBlock.word.reports,
-        0,
-      );
+      const word = this.blocks + index * BLOCK_WORDS + ActorBlock.word.reports;
+      const bits = this.atomics.exchange(word, 0);
       handle(index, bits & ~Report.queued);
       index = next;
     }
@@ -269,12 +268,12 @@ export class Notices {
   /** Wakes a thread that sleeps. */
   wake(thread: number): void {
     const word = this.threads + thread * THREAD_WORDS + SLEEPING;
-    if (Atomics.load(this.words, word) === 0) return;
+    if (this.atomics.load(word) === 0) return;
     if (this.held !== undefined) {
       this.held.add(thread);
       return;
     }
-    if (Atomics.compareExchange(this.words, word, 1, 0) === 1) Atomics.notify(this.words, word);
+    if (this.atomics.compareExchange(word, 1, 0) === 1) Atomics.notify(this.words, word);
   }
 }
 

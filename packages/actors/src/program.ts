@@ -10,7 +10,7 @@ import { stateWriter } from './generated/states.js';
 import type { StateWriter } from './generated/states.js';
 import { turnFunction } from './generated/turns.js';
 import type { DispatchedMessage, Turn, TurnScope } from './generated/turns.js';
-import { viewClass } from './generated/views.js';
+import { EXPIRED, viewClass } from './generated/views.js';
 import type { FieldsViewObject, ViewScope } from './generated/views.js';
 import type {
   FieldKind,
@@ -201,7 +201,8 @@ function valueSenders(
 /** A late reply is ignored (TURN-2). */
 function replyMethod({ references }: ProgramScope): string {
   const call = 'reply(this.at, message, result);';
-  return `reply(result) { ${references.isChecked ? `if (this.at >= 0) ${call}` : call} }`;
+  const guard = references.isChecked ? `if (this.at !== ${EXPIRED})` : '';
+  return `reply(result) { ${guard} ${call} }`;
 }
 
 function checkResult(owner: string, result: ResultKind): void {

@@ -2,7 +2,7 @@
  * Messages between the threads of a system over their ports: rare ones only. Both ends import this
  * file.
  */
-import type { HostArena } from '@ganglion/memory/contract';
+import type { ArenaMemory, HostArena } from '@ganglion/memory/contract';
 import type { Neighbour } from './contract/cluster.js';
 import type { ExportName } from './contract/scheduling.js';
 import type { ExitReason } from './contract/behaviour.js';
@@ -17,7 +17,7 @@ import type { Placement } from './worker-threads.js';
 /** What every thread of a system is started with. */
 export interface ThreadData {
   readonly sizes: MemorySizes;
-  readonly buffer: SharedArrayBuffer;
+  readonly shared: ArenaMemory;
   readonly arenas: readonly HostArena[];
   readonly seed: number;
   readonly askTimeoutMs: number;

@@ -51,8 +51,12 @@ export class ActorRefObject implements ActorRef {
   }
 
   get tell(): Tell<unknown> {
-    this.tellTarget ??= this.home.tellTarget(this.low, this.high, this.behaviourIndex);
-    return this.tellTarget as Tell<unknown>;
+    return (this.tellTarget ?? this.makeTellTarget()) as Tell<unknown>;
+  }
+
+  /** Apart, because V8 puts only so many bytes of other functions into a handler. */
+  private makeTellTarget(): TargetObject {
+    return (this.tellTarget = this.home.tellTarget(this.low, this.high, this.behaviourIndex));
   }
 
   get tellWait(): TellWait<unknown> {

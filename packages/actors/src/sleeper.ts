@@ -23,6 +23,7 @@ export interface SleeperParts {
 export class Sleeper {
   readonly #heap: SleeperParts['heap'];
   readonly #words: Int32Array;
+  readonly #atomics: Mailboxes['atomics'];
   readonly #word: number;
   readonly #inbox: number;
   readonly #ready: number;
@@ -32,6 +33,7 @@ export class Sleeper {
   constructor({ mail, heap }: SleeperParts) {
     this.#heap = heap;
     this.#words = mail.words;
+    this.#atomics = mail.atomics;
     this.#word = mail.threadBlock + ThreadBlock.word.sleeping;
     this.#inbox = mail.threadBlock + ThreadBlock.word.inbox;
     this.#ready = mail.threadBlock + ThreadBlock.word.readyStack;
@@ -42,9 +44,9 @@ export class Sleeper {
   /** True if another thread has left something. */
   get hasWork(): boolean {
     return (
-      Atomics.load(this.#words, this.#ready) !== 0 ||
-      Atomics.load(this.#words, this.#inbox) !== 0 ||
-      Atomics.load(this.#words, this.#handed) !== 0
+      this.#atomics.load(this.#ready) !== 0 ||
+      this.#atomics.load(this.#inbox) !== 0 ||
+      this.#atomics.load(this.#handed) !== 0
     );
   }
 

@@ -1,7 +1,7 @@
 /**
  * Making actors: what they start with (an image), and the block that makes them exist.
  *
- * SPAWN-1: from `takeActor` until its `owner` is stored a block is its spawner's alone: its actor's
+ * SPAWN-1: from its taking until its `owner` is stored a block is its spawner's alone: its actor's
  *   id was never seen, its owner is none, and a signal to the actor before it has another
  *   generation. So the spawner writes plainly, the start signal too, and the one atomic store of
  *   `owner` publishes all. A spawner that dies before that leaves a block without an owner that
@@ -116,7 +116,7 @@ export function spawnActor(
     const place = { placement, restartType: 0, parent: 0 };
     return placeActor(thread, imageOf(thread, behaviour, args), place);
   }
-  const actor = thread.memory.takeActor();
+  const actor = thread.memory.indices.take(thread.index);
   const block = reserveBlock(thread, actor, layout.bytes, index);
   const { words } = thread;
   try {
@@ -155,7 +155,7 @@ export function placeActor(thread: ActorThread, image: SpawnImage, place: SpawnP
   let actor: number;
   let block: number;
   try {
-    actor = thread.memory.takeActor();
+    actor = thread.memory.indices.take(thread.index);
     block = reserveBlock(thread, actor, image.stateBytes, image.behaviour);
   } catch (error) {
     thread.heap.free(args);
@@ -175,7 +175,7 @@ export function placeActor(thread: ActorThread, image: SpawnImage, place: SpawnP
  * @throws ActorsError ACTORS_ACTORS_EXHAUSTED
  */
 export function placeStandIn(thread: ActorThread, behaviour: number): IdWords {
-  const actor = thread.memory.takeActor();
+  const actor = thread.memory.indices.take(thread.index);
   const block = reserveBlock(thread, actor, 0, behaviour);
   thread.words[block + RESTART_TYPE] = 0;
   thread.words[block + PARENT] = 0;
@@ -185,7 +185,8 @@ export function placeStandIn(thread: ActorThread, behaviour: number): IdWords {
 /** Gives back an index whose id was never seen. */
 function returnUnused({ words, mail, memory }: ActorThread, actor: number): void {
   const block = mail.blocks + actor * BLOCK_WORDS;
-  memory.giveActor(actor, generationOfId(words[block + ID_LOW], words[block + ID_HIGH]));
+  const generation = generationOfId(words[block + ID_LOW], words[block + ID_HIGH]);
+  memory.indices.give(mail.thread, actor, generation);
 }
 
 function reserveBlock(
@@ -244,11 +245,11 @@ function publish(
   mail.reopen(block);
   thread.relations.reopen(actor);
   if (isFresh && !starts) {
-    Atomics.store(words, block + OWNER, placement.thread);
+    mail.atomics.store(block + OWNER, placement.thread);
     return { low, high };
   }
   mail.notices.enter(actor);
-  Atomics.store(words, block + OWNER, placement.thread);
+  mail.atomics.store(block + OWNER, placement.thread);
   mail.notices.announce(actor, starts);
   mail.notices.leave();
   return { low, high };

@@ -25,6 +25,8 @@ import { Names } from './names.js';
 import { Phase, TIMER_MESSAGE } from './phases.js';
 import { compileProgram } from './program.js';
 import type { CompiledMessage, Program, ProgramScope } from './program.js';
+import { createRefCache } from './ref-cache.js';
+import type { RefAt } from './ref-cache.js';
 import { ActorRefObject } from './ref-object.js';
 import { References } from './references.js';
 import { idInCluster } from './remote/id.js';
@@ -52,8 +54,6 @@ const ASK_TICKET = MessageSlot.plain.askTicket;
 const REPLY_SLOT = MessageSlot.plain.replySlot;
 const MESSAGE = MessageSlot.plain.message;
 const LAST_TICKET = ThreadBlock.word.lastTicket;
-const REFS_KEPT = 2 ** 10;
-const REF_CACHE_MASK = REFS_KEPT - 1;
 
 /** See the file's header. */
 export class ActorThread implements ProgramScope, RefHome {
@@ -81,14 +81,14 @@ export class ActorThread implements ProgramScope, RefHome {
   /** References that `codec` has encoded. */
   refsEncoded = 0;
   readonly words: Int32Array;
+  readonly longs: BigInt64Array;
   readonly floats: Float32Array;
   readonly doubles: Float64Array;
   readonly bytes: Uint8Array;
   readonly system: object;
   /** By behaviour index; a hole is a behaviour that this thread has not imported. */
   readonly programs: (Program | undefined)[] = [];
-  /** Refs read last, by the low bits of their index. */
-  private readonly refs: (ActorRefObject | undefined)[] = Array.from({ length: REFS_KEPT });
+  readonly refAt: RefAt;
   private readonly slotBase: number;
   private readonly blocks: number;
   /** Behaviours of the refs in the value being decoded that this thread has not imported. */
@@ -103,6 +103,7 @@ export class ActorThread implements ProgramScope, RefHome {
     this.timers = timers;
     this.random = random;
     this.words = region.words;
+    this.longs = region.longs;
     this.floats = new Float32Array(region.buffer);
     this.doubles = region.doubles;
     this.bytes = region.bytes;
@@ -125,6 +126,7 @@ export class ActorThread implements ProgramScope, RefHome {
     this.references = new References(this, parts.checks ?? 'development');
     this.slotBase = region.plan.sections.slots.word;
     this.blocks = region.plan.sections.actors.word;
+    this.refAt = createRefCache(this);
     this.names = new Names(this);
     this.waits = new WaitingTells(this);
     this.relations = new Relations({ ...region, thread: index }, this.mail.notices);
@@ -177,7 +179,7 @@ export class ActorThread implements ProgramScope, RefHome {
     if (!this.mail.send(low, slot)) throw this.takeBack(low, slot);
   }
 
-  private takeBack(low: number, slot: number): ActorsError {
+  takeBack(low: number, slot: number): ActorsError {
     this.dropPayload(slot);
     this.mail.release(slot);
     return new ActorsError('ACTORS_EXITED', `${this.describe(low)} has ended`);
@@ -185,13 +187,6 @@ export class ActorThread implements ProgramScope, RefHome {
 
   payloadWord(slot: number): number {
     return this.slotBase + slot * SLOT_WORDS + INLINE_WORD;
-  }
-
-  refAt(low: number, high: number): ActorRefObject | undefined {
-    if (low === 0) return undefined;
-    const cached = this.refs[low & REF_CACHE_MASK];
-    if (cached !== undefined && cached.low === low && cached.high === high) return cached;
-    return (this.refs[low & REF_CACHE_MASK] = new ActorRefObject(this, low, high));
   }
 
   openValue(low: number, high: number, message: number, given: unknown): number {

@@ -4,7 +4,7 @@
  */
 import type { Fields, MessageKind } from './contract/messages.js';
 import { fieldsOpener } from './generated/senders.js';
-import type { Opener, SendScope } from './generated/senders.js';
+import type { Opener, OpenScope } from './generated/senders.js';
 import { ActorBlock, MessageSlot, ZeroCopyPayload } from './layouts.js';
 import { INLINE_BYTES } from './limits.js';
 import { layoutFields } from './message-layout.js';
@@ -80,12 +80,10 @@ function composer(
       writeValue(thread, low, given, (bits, payloadBytes) =>
         reserve(thread, low, high, message | bits, payloadBytes));
   }
-  const { mail, system, words, floats, doubles, bytes } = thread;
-  const scope: SendScope = {
-    mail, system, words, floats, doubles, bytes,
+  const { system, words, longs, floats, doubles, bytes } = thread;
+  const scope: OpenScope = {
+    system, words, longs, floats, doubles, bytes,
     open: (...given) => reserve(thread, ...given),
-    // An opener only opens.
-    send: () => undefined,
     payloadWord: (slot) => thread.payloadWord(slot),
   };
   return fieldsOpener(scope, layoutFields(owner, request as Fields, INLINE_BYTES), message, owner);

@@ -25,6 +25,16 @@ interface MemoryConstructor {
 
 declare const WebAssembly: { readonly Memory: MemoryConstructor };
 
+/** A shared WebAssembly memory that never grows. @throws RangeError if the machine refuses */
+export function sharedPages(pages: number): ArenaMemory {
+  return new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
+}
+
+/** True for what `sharedPages` made, on any thread. (Node has no WebAssembly with --jitless.) */
+export function isSharedPages(memory: ArenaMemory): boolean {
+  return 'WebAssembly' in globalThis && memory instanceof WebAssembly.Memory;
+}
+
 /** What an arena is made from. */
 export interface HostArenaOptions {
   /** Unique among the process's arenas, from 0 to ARENA_ID_MAX. */
@@ -53,8 +63,7 @@ export function createHostArena(options: HostArenaOptions): HostArena {
   }
   const pages = Math.ceil(sizeBytes / ARENA_PAGE_BYTES);
   try {
-    const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
-    return Object.freeze({ id, sizeBytes: pages * ARENA_PAGE_BYTES, memory });
+    return Object.freeze({ id, sizeBytes: pages * ARENA_PAGE_BYTES, memory: sharedPages(pages) });
   } catch (cause) {
     throw new MemoryError('MEMORY_EXHAUSTED',
       `the machine refused to reserve arena ${id} of ${pages * ARENA_PAGE_BYTES} bytes`, { cause });

@@ -21,13 +21,13 @@
  * 2^31 operations.
  *
  * INDEX-QUEUE-5: looks at words are plain loads where the compare-and-swap that follows refuses
- * what was stale; an answer without one, NONE or false, is looked up again with atomic loads. (An
- * Atomics.load is a call in V8 11: 16 ns.)
+ * what was stale; an answer without one, NONE or false, is looked up again with atomic loads.
  *
  * Threads: put and take may be called by every thread at any time.
  */
 import assert from 'node:assert/strict';
 import { MemoryError } from './errors.js';
+import { atomicsOf } from './word-atomics.js';
 
 /** What `take` returns when the queue is empty. */
 export const INDEX_NONE = -1;
@@ -89,6 +89,7 @@ export function createIndexQueue(words: Int32Array, layout: IndexQueueLayout): I
     throw new MemoryError('MEMORY_LIMIT',
       `an index queue's capacity is ${capacity}, the limit is ${INDEX_QUEUE_CAPACITY_MAX}`);
   }
+  const atomics = atomicsOf(words);
   const head = word + HEAD;
   const tail = word + TAIL;
   const cells = word + CELLS;
@@ -108,14 +109,14 @@ export function createIndexQueue(words: Int32Array, layout: IndexQueueLayout): I
         const empty = emptyAt(at);
         const seen = words[cell];
         if (seen === empty) {
-          if (Atomics.compareExchange(words, cell, empty, FULL | empty | index) === empty) {
-            Atomics.compareExchange(words, tail, at, (at + 1) | 0);
+          if (atomics.compareExchange(cell, empty, FULL | empty | index) === empty) {
+            atomics.compareExchange(tail, at, (at + 1) | 0);
             return true;
           }
         } else if ((seen & ~mask) === (FULL | emptyAt(at - capacity))) {
-          if (Atomics.load(words, tail) === at && Atomics.load(words, cell) === seen) return false;
+          if (atomics.load(tail) === at && atomics.load(cell) === seen) return false;
         } else {
-          Atomics.compareExchange(words, tail, at, (at + 1) | 0);
+          atomics.compareExchange(tail, at, (at + 1) | 0);
         }
       }
     },
@@ -126,21 +127,21 @@ export function createIndexQueue(words: Int32Array, layout: IndexQueueLayout): I
         const empty = emptyAt(at);
         const seen = words[cell];
         if (seen === empty) {
-          if (Atomics.load(words, head) === at && Atomics.load(words, cell) === empty)
+          if (atomics.load(head) === at && atomics.load(cell) === empty)
             return INDEX_NONE;
         } else if ((seen & ~mask) === (FULL | empty)) {
           const next = emptyAt(at + capacity);
-          if (Atomics.compareExchange(words, cell, seen, next) === seen) {
-            Atomics.compareExchange(words, head, at, (at + 1) | 0);
+          if (atomics.compareExchange(cell, seen, next) === seen) {
+            atomics.compareExchange(head, at, (at + 1) | 0);
             return seen & mask;
           }
         } else {
-          Atomics.compareExchange(words, head, at, (at + 1) | 0);
+          atomics.compareExchange(head, at, (at + 1) | 0);
         }
       }
     },
     count(): number {
-      return Math.max(0, (Atomics.load(words, tail) - Atomics.load(words, head)) | 0);
+      return Math.max(0, (atomics.load(tail) - atomics.load(head)) | 0);
     },
   });
 }

@@ -5,12 +5,12 @@ export {
 } from './contract.js';
 
 // Regions
-export {
-  attachRegion, createRegion, planRegion, REGION_BYTES_MAX, reportRegion,
-} from './region.js';
+export { attachRegion, createRegion, planRegion, reportRegion } from './region.js';
+export { REGION_BYTES_MAX } from './region.js';
 export type { Region, RegionPlan, RegionReportLine, Section, SectionSpec } from './region.js';
 
 // Lock-free structures over words
+export { atomicsOf, type WordAtomics } from './word-atomics.js';
 export {
   createIndexQueue, INDEX_NONE, INDEX_QUEUE_CAPACITY_MAX, indexQueueCapacity, indexQueueWords,
 } from './index-queue.js';

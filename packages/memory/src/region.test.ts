@@ -68,7 +68,7 @@ describe('planRegion', () => {
 describe('a region', () => {
   it('is zero, and the same bytes in all its views and attachments', () => {
     const region = createRegion(PLAN);
-    const again = attachRegion(PLAN, region.buffer);
+    const again = attachRegion(PLAN, region.memory);
     region.words[PLAN.sections.slots.word] = 0x01020304;
     expect(again.bytes[PLAN.sections.slots.offset]).toBe(4);
     expect(again.words.reduce((sum, word) => sum + word, 0)).toBe(0x01020304);
@@ -76,7 +76,8 @@ describe('a region', () => {
   });
 
   it('refuses a buffer of another plan', () => {
-    expect(() => attachRegion(PLAN, new SharedArrayBuffer(64))).toThrow(expect.objectContaining({
+    const memory = { buffer: new SharedArrayBuffer(64) };
+    expect(() => attachRegion(PLAN, memory)).toThrow(expect.objectContaining({
       code: 'MEMORY_OPTION_INVALID',
       message: "the region's buffer has 64 bytes, its plan 8192",
     }));

@@ -11,8 +11,14 @@
  * REGION-3: a region is at most 4 GiB, so that every word index is below 2^30 and every typed array
  * is legal on Node 20 (2^32 elements).
  * REGION-4: the buffer never grows; pages that nobody touches take no memory.
+ * REGION-5: a region begins at a page, so that an alignment within it is one of the machine: it is
+ * a WebAssembly memory. (A SharedArrayBuffer comes from malloc, and begins 16 bytes into a cache
+ * line.) That takes 10 GiB of addresses; a process that may not have them gets the slower buffer.
  */
+import type { ArenaMemory } from './contract.js';
 import { MemoryError } from './errors.js';
+import { ARENA_PAGE_BYTES, isSharedPages, sharedPages } from './host-arena.js';
+import { bindAtomics } from './word-atomics.js';
 
 /** Most bytes that one region may have (REGION-3). */
 export const REGION_BYTES_MAX: number = 2 ** 32;
@@ -59,8 +65,11 @@ export interface RegionPlan<Name extends string = string> {
  */
 export interface Region<Name extends string = string> {
   readonly plan: RegionPlan<Name>;
+  /** What crosses to other threads, for `attachRegion`. */
+  readonly memory: ArenaMemory;
   readonly buffer: SharedArrayBuffer;
   readonly words: Int32Array;
+  readonly longs: BigInt64Array;
   readonly doubles: Float64Array;
   readonly bytes: Uint8Array;
 }
@@ -123,37 +132,50 @@ function checkSection(spec: SectionSpec, placed: object): void {
  * reservation.
  */
 export function createRegion<Name extends string>(plan: RegionPlan<Name>): Region<Name> {
-  let buffer: SharedArrayBuffer;
+  let memory: ArenaMemory;
   try {
-    buffer = new SharedArrayBuffer(plan.sizeBytes);
+    memory = reserve(pagesOf(plan));
   } catch (cause) {
     throw new MemoryError('MEMORY_EXHAUSTED',
       `the machine refused to reserve a region of ${plan.sizeBytes} bytes`, { cause });
   }
-  return viewsOf(plan, buffer);
+  return attachRegion(plan, memory);
 }
 
 /**
- * Views a region that another thread made.
- * @throws MemoryError MEMORY_OPTION_INVALID if the buffer's length is not the plan's.
+ * The region of another thread, from its `memory`.
+ * @throws MemoryError MEMORY_OPTION_INVALID if the memory's size is not the plan's.
  */
 export function attachRegion<Name extends string>(
-  plan: RegionPlan<Name>, buffer: SharedArrayBuffer,
+  plan: RegionPlan<Name>, memory: ArenaMemory,
 ): Region<Name> {
-  if (buffer.byteLength !== plan.sizeBytes) {
+  const { buffer } = memory;
+  const { sizeBytes } = plan;
+  if (buffer.byteLength !== pagesOf(plan) * ARENA_PAGE_BYTES) {
     throw new MemoryError('MEMORY_OPTION_INVALID',
-      `the region's buffer has ${buffer.byteLength} bytes, its plan ${plan.sizeBytes}`);
+      `the region's buffer has ${buffer.byteLength} bytes, its plan ${sizeBytes}`);
   }
-  return viewsOf(plan, buffer);
+  const words = new Int32Array(buffer, 0, sizeBytes / 4);
+  if (isSharedPages(memory)) bindAtomics(words, memory);
+  return Object.freeze({
+    plan, memory, buffer, words,
+    longs: new BigInt64Array(buffer, 0, sizeBytes / 8),
+    doubles: new Float64Array(buffer, 0, sizeBytes / 8),
+    bytes: new Uint8Array(buffer, 0, sizeBytes),
+  });
 }
 
-function viewsOf<Name extends string>(
-  plan: RegionPlan<Name>, buffer: SharedArrayBuffer,
-): Region<Name> {
-  return Object.freeze({
-    plan, buffer,
-    words: new Int32Array(buffer), doubles: new Float64Array(buffer), bytes: new Uint8Array(buffer),
-  });
+function pagesOf({ sizeBytes }: RegionPlan): number {
+  return Math.ceil(sizeBytes / ARENA_PAGE_BYTES);
+}
+
+/** See REGION-5. */
+function reserve(pages: number): ArenaMemory {
+  try {
+    return sharedPages(pages);
+  } catch {
+    return { buffer: new SharedArrayBuffer(pages * ARENA_PAGE_BYTES) };
+  }
 }
 
 /** What the plan reserves, in its order, ending with a line named `total`. */

@@ -22,6 +22,7 @@
  * the stack's owner only. A stack that is ever closed is offered to, never pushed onto.
  * After a take the list belongs to the taker alone, who follows it with plain loads.
  */
+import { atomicsOf } from './word-atomics.js';
 
 /** The head word of a closed stack, and what `offer` returns for it. */
 export const STACK_CLOSED = -1;
@@ -66,6 +67,7 @@ export interface ReturnStacks {
 /** Operations over stacks whose nodes are linked as `nodes` says. */
 export function createReturnStacks(words: Int32Array, nodes: NodeLayout): ReturnStacks {
   const { link, strideWords } = nodes;
+  const atomics = atomicsOf(words);
   const inOrder = (last: number): number => {
     let node = last;
     let reversed = 0;
@@ -83,36 +85,36 @@ export function createReturnStacks(words: Int32Array, nodes: NodeLayout): Return
       for (;;) {
         const seen = words[head];
         words[link + node * strideWords] = seen;
-        if (Atomics.compareExchange(words, head, seen, node) === seen) return seen === 0;
+        if (atomics.compareExchange(head, seen, node) === seen) return seen === 0;
       }
     },
     take(head: number): number {
-      return Atomics.exchange(words, head, 0);
+      return atomics.exchange(head, 0);
     },
     offer(head: number, node: number): number {
       for (;;) {
         const seen = words[head];
-        if (seen === STACK_CLOSED && Atomics.load(words, head) === STACK_CLOSED)
+        if (seen === STACK_CLOSED && atomics.load(head) === STACK_CLOSED)
           return STACK_CLOSED;
         words[link + node * strideWords] = seen;
-        if (Atomics.compareExchange(words, head, seen, node) === seen) return seen;
+        if (atomics.compareExchange(head, seen, node) === seen) return seen;
       }
     },
     close(head: number): number {
-      return Atomics.exchange(words, head, STACK_CLOSED);
+      return atomics.exchange(head, STACK_CLOSED);
     },
     reopen(head: number): void {
       words[head] = 0;
     },
     takeInOrder(head: number): number {
-      return inOrder(Atomics.exchange(words, head, 0));
+      return inOrder(atomics.exchange(head, 0));
     },
     inOrder,
     next(node: number): number {
       return words[link + node * strideWords];
     },
     isEmpty(head: number): boolean {
-      return Atomics.load(words, head) === 0;
+      return atomics.load(head) === 0;
     },
   });
 }

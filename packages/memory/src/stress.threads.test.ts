@@ -2,8 +2,9 @@ import { INDEX_NONE } from '@ganglion/memory';
 import { nodeThreads } from '@ganglion/runtime';
 import type { Thread } from '@ganglion/runtime';
 import { describe, expect, it } from 'vitest';
+import type { ArenaMemory } from './contract.js';
 import {
-  createStressBuffer, openStress, STRESS_RECORDS, STRESS_SLOTS, STRESS_THREADS,
+  createStressMemory, openStress, STRESS_RECORDS, STRESS_SLOTS, STRESS_THREADS,
 } from './fixtures/stress-layout.js';
 import type { StressTask } from './fixtures/stress-layout.js';
 
@@ -32,10 +33,10 @@ function start(data: StressTask): Running {
 }
 
 async function runAll(
-  kind: StressTask['kind'], turns: number, buffer: SharedArrayBuffer,
+  kind: StressTask['kind'], turns: number, memory: ArenaMemory,
 ): Promise<Counts> {
   const threads = Array.from({ length: STRESS_THREADS }, (_, index) =>
-    start({ kind, index, turns, seed: 1 + index, buffer }).counts);
+    start({ kind, index, turns, seed: 1 + index, memory }).counts);
   const sums: Counts = {};
   for (const counts of await Promise.all(threads)) {
     for (const [name, count] of Object.entries(counts ?? {})) {
@@ -50,8 +51,8 @@ const numbers = (count: number): number[] => Array.from({ length: count }, (_, i
 /**
  * Every slot that a new thread can take after slots still on return stacks have been given back.
  */
-function slotsOf(buffer: SharedArrayBuffer, dead: readonly number[]): number[] {
-  const { pool, stacks, head } = openStress(buffer);
+function slotsOf(memory: ArenaMemory, dead: readonly number[]): number[] {
+  const { pool, stacks, head } = openStress(memory);
   const heir = pool.thread(STRESS_THREADS);
   for (let thread = 0; thread < STRESS_THREADS; thread++) {
     for (let slot = stacks.take(head(thread)); slot !== 0;) {
@@ -77,11 +78,11 @@ const reached = async (words: Int32Array, word: number, count: number): Promise<
 /** Three threads at the exchange queue, one of which is killed and followed by this thread. */
 async function killOneOfThree(
   round: number,
-): Promise<{ buffer: SharedArrayBuffer; dead: number; sent: number[] }> {
-  const buffer = createStressBuffer();
-  const { words, progress, exchange, stop, seen } = openStress(buffer);
+): Promise<{ memory: ArenaMemory; dead: number; sent: number[] }> {
+  const memory = createStressMemory();
+  const { words, progress, exchange, stop, seen } = openStress(memory);
   const threads = [0, 1, 2].map((index) => start({
-    kind: 'exchange', index, turns: STRESS_RECORDS, seed: 0, buffer,
+    kind: 'exchange', index, turns: STRESS_RECORDS, seed: 0, memory,
   }));
   const dead = round % STRESS_THREADS;
   await reached(words, progress(dead), 500 + 777 * round);
@@ -94,50 +95,50 @@ async function killOneOfThree(
   if (at >= 0) heir.consumer.release();
   Atomics.store(words, stop, 1);
   await Promise.all(threads.map((one) => one.counts));
-  return { buffer, dead, sent: [0, 1, 2].map((index) => Atomics.load(words, progress(index))) };
+  return { memory, dead, sent: [0, 1, 2].map((index) => Atomics.load(words, progress(index))) };
 }
 
 describe('on real threads', () => {
   it('SLOT-POOL-1, -3, ACTORS-O6: slots that move among three threads are all there', async () => {
-    const buffer = createStressBuffer();
-    const counts = await runAll('slots', 200_000, buffer);
+    const memory = createStressMemory();
+    const counts = await runAll('slots', 200_000, memory);
     expect(counts.taken).toBeGreaterThanOrEqual(600_000);
     expect(counts.handed).toBeGreaterThan(counts.taken / 2);
-    expect(slotsOf(buffer, [])).toEqual(numbers(STRESS_SLOTS));
+    expect(slotsOf(memory, [])).toEqual(numbers(STRESS_SLOTS));
   });
 
   it('RETURN-STACK-2: two pushers and an owner keep each pusher\'s order', async () => {
-    const buffer = createStressBuffer();
-    const { sent, received } = await runAll('stack', 100_000, buffer);
+    const memory = createStressMemory();
+    const { sent, received } = await runAll('stack', 100_000, memory);
     expect([sent, received]).toEqual([200_000, 200_000]);
-    expect(slotsOf(buffer, [])).toEqual(numbers(STRESS_SLOTS));
+    expect(slotsOf(memory, [])).toEqual(numbers(STRESS_SLOTS));
   });
 
   it('INDEX-QUEUE-1: indices that three threads cycle are one thread\'s at a time', async () => {
-    const buffer = createStressBuffer();
-    const { indices } = openStress(buffer);
+    const memory = createStressMemory();
+    const { indices } = openStress(memory);
     for (const index of [0, 1, 2, 3]) indices.put(index);
-    const { cycles } = await runAll('indices', 60_000, buffer);
+    const { cycles } = await runAll('indices', 60_000, memory);
     expect(cycles).toBeGreaterThan(100_000);
     const left = [0, 1, 2, 3, 4].map(() => indices.take());
     expect(left.toSorted((a, b) => a - b)).toEqual([INDEX_NONE, 0, 1, 2, 3]);
   });
 
   it('BLOCK-HEAP-3, QUEUE-1: blocks freed by others come back', async () => {
-    const buffer = createStressBuffer();
-    const { sent, received } = await runAll('blocks', 15_000, buffer);
+    const memory = createStressMemory();
+    const { sent, received } = await runAll('blocks', 15_000, memory);
     expect([sent, received]).toEqual([45_000, 45_000]);
-    const { heap } = openStress(buffer);
+    const { heap } = openStress(memory);
     for (let index = 0; index < STRESS_THREADS; index++) heap.thread(index).trim();
     expect(heap.ownedSegments()).toBe(0);
   });
 
   it('QUEUE-1, EXCHANGE-QUEUE-2: three threads put and take at one queue', async () => {
-    const buffer = createStressBuffer();
-    const { sent, received, full } = await runAll('exchange', 100_000, buffer);
+    const memory = createStressMemory();
+    const { sent, received, full } = await runAll('exchange', 100_000, memory);
     expect([sent, received]).toEqual([300_000, 300_000]);
     expect(full).toBeGreaterThan(0);
-    const { words, seen } = openStress(buffer);
+    const { words, seen } = openStress(memory);
     for (let from = 0; from < STRESS_THREADS; from++) {
       const counts = words.subarray(seen(from, 0), seen(from, 100_000));
       expect(counts.every((count) => count === 1)).toBe(true);
@@ -146,8 +147,8 @@ describe('on real threads', () => {
 
   it('QUEUE-3, EXCHANGE-QUEUE-5: killed threads lose no record, the others go on', async () => {
     for (let round = 0; round < 3; round++) {
-      const { buffer, dead, sent } = await killOneOfThree(round);
-      const { words, seen, exchange } = openStress(buffer);
+      const { memory, dead, sent } = await killOneOfThree(round);
+      const { words, seen, exchange } = openStress(memory);
       const takers = [0, 1, 2].map((index) => exchange.consumer(index));
       let left = 0;
       for (let idle = 0; idle < 3;) {
@@ -172,21 +173,21 @@ describe('on real threads', () => {
   });
 
   it('BUFFER-1, -2, LEASE-2: buffers move and are lent in a ring of threads', async () => {
-    const buffer = createStressBuffer();
-    const { sent, received, lent } = await runAll('buffers', 4_000, buffer);
+    const memory = createStressMemory();
+    const { sent, received, lent } = await runAll('buffers', 4_000, memory);
     expect([sent, received]).toEqual([12_000, 12_000]);
     expect(lent).toBeGreaterThan(1_000);
-    const { heap } = openStress(buffer);
+    const { heap } = openStress(memory);
     for (let index = 0; index < STRESS_THREADS; index++) heap.thread(index).trim();
     expect(heap.ownedSegments()).toBe(0);
   });
 
   it('BUFFER-4, -5: what killed threads owned and borrowed is found', async () => {
     for (let round = 0; round < 3; round++) {
-      const buffer = createStressBuffer();
-      const { words, progress, heap, buffers } = openStress(buffer);
+      const memory = createStressMemory();
+      const { words, progress, heap, buffers } = openStress(memory);
       const threads = [0, 1, 2].map((index) => start({
-        kind: 'buffers', index, turns: Infinity, seed: 10 * round + index, buffer,
+        kind: 'buffers', index, turns: Infinity, seed: 10 * round + index, memory,
       }));
       for (const index of [0, 1, 2]) await reached(words, progress(index), 100 + 77 * round);
       await Promise.all(threads.map((one) => one.terminate()));
@@ -201,10 +202,10 @@ describe('on real threads', () => {
 
   it('SLOT-POOL-5, ACTORS-W1: killed threads leave no slot behind', async () => {
     for (let round = 0; round < 5; round++) {
-      const buffer = createStressBuffer();
-      const { words, progress } = openStress(buffer);
+      const memory = createStressMemory();
+      const { words, progress } = openStress(memory);
       const threads = [0, 1, 2].map((index) => start({
-        kind: 'slots', index, turns: Infinity, seed: 10 * round + index, buffer,
+        kind: 'slots', index, turns: Infinity, seed: 10 * round + index, memory,
       }));
       for (const index of [0, 1, 2]) {
         while (Atomics.load(words, progress(index)) < 20 + 7 * round) {
@@ -214,7 +215,7 @@ describe('on real threads', () => {
       await Promise.all(threads.map((one) => one.terminate()));
       const counts = await Promise.all(threads.map((one) => one.counts));
       expect(counts).toEqual([undefined, undefined, undefined]);
-      expect(slotsOf(buffer, [0, 1, 2])).toEqual(numbers(STRESS_SLOTS));
+      expect(slotsOf(memory, [0, 1, 2])).toEqual(numbers(STRESS_SLOTS));
     }
   });
 });

@@ -205,7 +205,7 @@ export class Control implements SupervisedActors {
 
   open(parent: IdWords, epoch = this.#epochOf(parent)): IdWords {
     const { words, memory } = this.#thread;
-    const index = memory.takeSystemActor();
+    const index = memory.indices.takeSystem();
     const block = this.#thread.mail.blocks + index * BLOCK_WORDS;
     const low = Atomics.load(words, block + word.idLow) || index;
     const high = Atomics.load(words, block + word.idHigh);
@@ -232,7 +232,7 @@ export class Control implements SupervisedActors {
     Atomics.store(words, block + word.phase, Phase.free);
     Atomics.store(words, block + word.idLow, next.low);
     Atomics.store(words, block + word.idHigh, next.high);
-    memory.giveActor(indexOfId(id.low), generationOfId(next.low, next.high));
+    memory.indices.give(CONTROL_THREAD, indexOfId(id.low), generationOfId(next.low, next.high));
   }
 
   emit(event: SystemEvent): void {

@@ -15,7 +15,7 @@ const data = own.data as ControlData;
 const clock = nodeClock();
 const timers = nodeTimers(clock);
 const random = seededRandom(data.seed);
-const memory = new SystemMemory(data.sizes, data.buffer);
+const memory = new SystemMemory(data.sizes, data.shared);
 const post = (message: FromControl): void => own.post(message);
 const named = data.outside.cluster;
 

@@ -50,7 +50,7 @@ function staged() {
     return { id: started.length, post, terminate: () => Promise.resolve() };
   };
   const fixed = {
-    sizes: memory.sizes, buffer: memory.region.buffer, arenas: [], seed: 0, askTimeoutMs: 1_000,
+    sizes: memory.sizes, shared: memory.region.memory, arenas: [], seed: 0, askTimeoutMs: 1_000,
     checks: 'development', cpus: [],
     outside: { cluster: undefined, pinning: undefined, scheduler: undefined, tracer: undefined },
   } as const;

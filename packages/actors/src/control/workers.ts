@@ -125,10 +125,10 @@ export class Workers {
 
   #start(worker: number, death: Death | undefined): void {
     const { data, threads, entry } = this.#parts;
-    const { sizes, buffer, arenas, seed, askTimeoutMs, checks, outside } = data;
+    const { sizes, shared, arenas, seed, askTimeoutMs, checks, outside } = data;
     const workerData: WorkerData = {
       sizes,
-      buffer,
+      shared,
       arenas,
       seed: seed + 1 + worker + (death === undefined ? 0 : SEED_STEP * this.#deaths),
       askTimeoutMs,

@@ -2,7 +2,7 @@
  * Positions in shared memory as text for generated code, and the statements of a slot pool.
  *
  * PLACES-1: an index is masked with the least 2^n − 1 that no index exceeds. It changes none; V8
- *   sees from it that every address is inside the memory, and drops the checks of each access.
+ *   sees from it that every address is inside the memory, and checks no sum for overflow.
  * PLACES-2: taking and giving back a slot are the first branches of SlotPoolThread.take and give,
  *   word for word; everything else is left to those.
  */
@@ -18,9 +18,14 @@ function maskFor(highest: number): number {
   return 2 ** Math.ceil(Math.log2(highest + 1)) - 1;
 }
 
+/** The index of the actor with this id or index. */
+export function indexIn(mail: Mailboxes, low: string): string {
+  return `(${low} & ${maskFor(mail.blockCount - 1)})`;
+}
+
 /** The word of the block of the actor with this id or index. */
 export function blockOf(mail: Mailboxes, low: string): string {
-  return `(${mail.blocks} + (${low} & ${maskFor(mail.blockCount - 1)}) * ${BLOCK_WORDS})`;
+  return `(${mail.blocks} + ${indexIn(mail, low)} * ${BLOCK_WORDS})`;
 }
 
 /** The number of the first slot of what a list word or a link holds. */
@@ -58,5 +63,6 @@ export function giveSlot(mail: Mailboxes): string {
 /** The names that these statements use. */
 export function placeNames(mail: Mailboxes): Readonly<Record<string, unknown>> {
   const { slots, stamp } = mail;
-  return { mail, slots, freeList: slots.places.list, stamp: stamp.own };
+  const stampLongs = new BigInt64Array(stamp.own.buffer);
+  return { mail, slots, freeList: slots.places.list, stamp: stamp.own, stampLongs };
 }

@@ -110,6 +110,8 @@ const REDUCTION_SHIFT = 10;
 const slot = MessageSlot.plain;
 const { mailboxHead, mailboxTail, localDebt, heapWord, behaviour } = ActorBlock.plain;
 const { idLow, idHigh } = ActorBlock.word;
+/** What a payload costs (ACTORS-S3). Fields are too few bytes to cost anything. */
+const CHARGE = `reductions -= words[at + ${slot.payloadBytes}] >> ${REDUCTION_SHIFT};`;
 
 /**
  * The turn of a behaviour with these messages. If its state is shared, the turn points the state's
@@ -141,6 +143,8 @@ export function turnFunction(
       ${isShared ? `self.state.at = words[block + ${heapWord}];` : ''}
       const low = words[block + ${idLow}];
       const high = words[block + ${idHigh}];
+      last |= 0;
+      reductions |= 0;
       let slot = 0;
       while (slot !== last && reductions > 0) {
         slot = ${slotIn(mail, `words[block + ${mailboxHead}]`)};
@@ -153,8 +157,11 @@ export function turnFunction(
         }
         handled[0] += 1;
         const header = words[at + ${slot.message}];
-        reductions -= 1 + (words[at + ${slot.payloadBytes}] >> ${REDUCTION_SHIFT});
-        switch (header & ${KIND_MASK}) { ${cases.join('\n')} default: scope.returned(self, slot); }
+        reductions -= 1;
+        switch (header & ${KIND_MASK}) {
+          ${cases.join('\n')}
+          default: ${CHARGE} scope.returned(self, slot);
+        }
         if (header > ${KIND_MASK}) scope.finish(slot);
         else {
           words[at + ${slot.toLow}] = 0;
@@ -198,7 +205,7 @@ function caseOf(scope: TurnScope): (message: DispatchedMessage, n: number) => st
     const view = view${n};
     view.at = at + ${PAYLOAD};
     ${refs.map((offset) => requireOf(scope.mail, PAYLOAD + offset)).join(' ')}
-    ${isValue ? `view.value = scope.readValue(slot, ${isLent});` : ''}
+    ${isValue ? `${CHARGE} view.value = scope.readValue(slot, ${isLent});` : ''}
     ${isReply ? replyCall(n, nowhere) : `const result = handler${n}(self, view);`}
     if (result !== undefined && isHeld(result)) {
       view${n} = new View${n}();

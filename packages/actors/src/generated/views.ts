@@ -5,13 +5,13 @@
  *   it is used for another one; its fields then throw. So does what `self` does for its actor: it
  *   names none. Without them nobody looks, and the code is what it would be without this rule.
  *
- * An element of a typed array that is not there is undefined, and V8 looks anyway whether it is
- * there. So asking for undefined costs nothing in a turn. (A look at `at` took 8 ns a message.)
+ * V8 puts a function of up to 27 bytes of bytecode into its caller whatever else is there. The
+ * accessors of integers have at most that many; one that is called instead costs 4 ns.
  */
 import { ActorsError } from '../errors.js';
 import { checkedGpuRef, readGpuRef, writeGpuRef } from '../gpu-refs.js';
 import type { FieldsLayout, PlacedField } from '../message-layout.js';
-import type { ActorRefObject } from '../ref-object.js';
+import type { RefAt } from '../ref-cache.js';
 import { compileIn } from './compile.js';
 import type { GeneratedMemory } from './compile.js';
 
@@ -21,8 +21,7 @@ export interface ViewScope extends GeneratedMemory {
   readonly system: object;
   /** Says whether views expire (VIEW-1). */
   readonly references: { readonly isChecked: boolean };
-  /** The ref of the two words; undefined for an unset field. */
-  refAt(low: number, high: number): ActorRefObject | undefined;
+  readonly refAt: RefAt;
 }
 
 /** A view: `at` is the word where the fields start. */
@@ -30,27 +29,19 @@ export interface FieldsViewObject {
   at: number;
 }
 
-/** Where a view is whose turn has ended: before all memory, whatever the field. */
-export const EXPIRED: number = -(2 ** 20);
+/** Where a view is whose turn has ended. No fields begin there. */
+export const EXPIRED = 0;
 
-/** The word of memory that a field begins with, or the element that it is. */
-const ELEMENT: Readonly<Record<PlacedField['kind'], (offset: number) => string>> = {
-  i32: (offset) => `words[this.at + ${offset / 4}]`,
-  u32: (offset) => `words[this.at + ${offset / 4}]`,
-  f32: (offset) => `floats[this.at + ${offset / 4}]`,
-  f64: (offset) => `doubles[(this.at >> 1) + ${offset / 8}]`,
-  u8: (offset) => `bytes[(this.at << 2) + ${offset}]`,
-  ref: (offset) => `words[this.at + ${offset / 4}]`,
-  gpuRef: (offset) => `words[this.at + ${offset / 4}]`,
+/** The value of a field of the fields at word `at`. */
+const READ: Readonly<Record<PlacedField['kind'], (at: string, offset: number) => string>> = {
+  i32: (at, offset) => `words[${at} + ${offset / 4}]`,
+  u32: (at, offset) => `words[${at} + ${offset / 4}] >>> 0`,
+  f32: (at, offset) => `floats[${at} + ${offset / 4}]`,
+  f64: (at, offset) => `doubles[(${at} >> 1) + ${offset / 8}]`,
+  u8: (at, offset) => `bytes[(${at} << 2) + ${offset}]`,
+  ref: (at, offset) => `refIn(${at} + ${offset / 4})`,
+  gpuRef: (at, offset) => `readGpuRef(scope, ${at} + ${offset / 4})`,
 };
-
-/** A field's value, given its element. */
-function read(kind: PlacedField['kind'], element: string, offset: number): string {
-  if (kind === 'u32') return `(${element}) >>> 0`;
-  if (kind === 'gpuRef') return `(${element}, readGpuRef(scope, this.at + ${offset / 4}))`;
-  if (kind !== 'ref') return element;
-  return `scope.refAt(${element}, words[this.at + ${offset / 4 + 1}])`;
-}
 
 /** The statement that writes `from` to a field of the fields at word `at`. */
 export const WRITE: Readonly<
@@ -111,21 +102,18 @@ export function viewClass(
   const { isChecked } = scope.references;
   const accessors = layout.fields.map((field) => {
     const { name, kind, offset } = field;
-    const bare = ELEMENT[kind](offset);
-    const element = isChecked ? `${bare} ?? expired_${name}()` : bare;
-    return `get ${name}() { return ${read(kind, element, offset)}; }
-      set ${name}(value) {
-        ${isChecked ? `${element};` : ''} ${stored(field)}
-        ${WRITE[kind]('this.at', offset, 'value')}
-      }`;
+    const at = isChecked ? `(this.at || expired_${name}())` : 'this.at';
+    return `get ${name}() { return ${READ[kind](at, offset)}; }
+      set ${name}(value) { ${stored(field)} ${WRITE[kind](at, offset, 'value')} }`;
   });
   return compileIn(
     scope,
     {
-      scope, unset: UNSET, unsetGpuRef: UNSET_GPU_REF, refuse, ...GPU_REF_NAMES,
+      scope, refAt: scope.refAt, unset: UNSET, unsetGpuRef: UNSET_GPU_REF, refuse, ...GPU_REF_NAMES,
       ...(isChecked ? refusals(layout) : {}), ...names,
     },
-    `return class {
+    `function refIn(word) { return refAt(words[word], words[word + 1]); }
+    return class {
       constructor() { this.at = 0; }
       ${accessors.join('\n')} ${methods}
     };`,

@@ -42,11 +42,11 @@ export class SteppedControl {
     const { checks, turnReportMs, turnLimitMs, ...rest } = actorSystemDefaults;
     const { stackMiB, workerHeapMiB, workerYoungHeapMiB } = rest;
     const { sizes, region } = memory;
-    const { buffer } = region;
+    const shared = region.memory;
     const arenas: readonly never[] = [];
     const none = undefined;
     const outside = { cluster: none, pinning: none, scheduler: none, tracer: none };
-    const fixed = { sizes, buffer, arenas, seed: 0, askTimeoutMs, checks, outside, cpus: [] };
+    const fixed = { sizes, shared, arenas, seed: 0, askTimeoutMs, checks, outside, cpus: [] };
     this.#onEvent = onEvent;
     this.#words = thread.words;
     this.#reports = region.plan.sections.system.word + SystemBlock.word.reportStack;

@@ -24,7 +24,7 @@ const own = ownThread();
 const data = own.data as WorkerData;
 const clock = nodeClock();
 const post = (message: FromWorker): void => own.post(message);
-const memory = new SystemMemory(data.sizes, data.buffer);
+const memory = new SystemMemory(data.sizes, data.shared);
 const random = seededRandom(data.seed);
 const { worker, cpu, outside } = data;
 const pinning = outside.pinning && (await pinnings.import(outside.pinning));

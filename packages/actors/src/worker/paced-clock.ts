@@ -23,15 +23,16 @@ export class PacedClock {
   private readonly thread: PacedThread;
   private lookedMs = 0;
   private passesPerLook = 1;
-  private untilLook = 1;
+  /** Passes until the next look, from 1. */
+  untilLook = 1;
 
   constructor(thread: PacedThread) {
     this.thread = thread;
   }
 
-  /** A pass has ended. Returns the time of the last look. */
-  pass(): number {
-    this.untilLook -= 1;
+  /** Passes have ended. Returns the time of the last look. */
+  pass(count = 1): number {
+    this.untilLook -= count;
     if (this.untilLook > 0) return this.lookedMs;
     const beforeMs = this.lookedMs;
     const nowMs = this.look();

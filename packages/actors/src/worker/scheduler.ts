@@ -26,7 +26,7 @@ import { ActorSelf } from './self.js';
 import type { WorkerHome } from './self.js';
 import { Stealing } from './stealing.js';
 import { createTurns } from './turns.js';
-import type { TurnOwner } from './turns.js';
+import type { RunTurns, TurnOwner } from './turns.js';
 import { asTurn } from './turn-mark.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
@@ -35,7 +35,7 @@ const OWNER = ActorBlock.word.owner;
 const ID_LOW = ActorBlock.word.idLow;
 const ID_HIGH = ActorBlock.word.idHigh;
 const SCHEDULED = ActorBlock.plain.scheduled;
-const BEHAVIOUR = ActorBlock.plain.behaviour;
+const { activation: ACTIVATION, behaviour: BEHAVIOUR, epoch: EPOCH } = ActorBlock.plain;
 
 /** See the file's header. */
 export class Scheduler implements TurnOwner {
@@ -53,7 +53,7 @@ export class Scheduler implements TurnOwner {
   private readonly selves: (ActorSelf | undefined)[] = [];
   /** Counts the messages handled since the start of `step`, and the resumed handlers. */
   private readonly handled: Int32Array;
-  private readonly runTurns: (budget: number, untilMs: number) => void;
+  private readonly runTurns: RunTurns;
 
   constructor(home: WorkerHome, onExit: ExitListener) {
     this.home = home;
@@ -79,13 +79,16 @@ export class Scheduler implements TurnOwner {
     if (this.thread.waits.size > 0) this.thread.waits.retry();
     this.stealing.takeHanded();
     this.drainReady();
-    this.runTurns(budget, untilMs);
-    return this.handled[0];
+    for (;;) {
+      const count = this.clock.untilLook;
+      const ran = this.runTurns(count, budget);
+      const isLate = untilMs !== Infinity && this.clock.pass(ran) >= untilMs;
+      if (isLate || ran < count) return this.handled[0];
+    }
   }
 
-  between(untilMs: number): boolean {
+  answerThief(): void {
     this.stealing.answer();
-    return untilMs !== Infinity && this.clock.pass() >= untilMs;
   }
 
   get idle(): boolean {
@@ -130,8 +133,16 @@ export class Scheduler implements TurnOwner {
       this.mail.schedule(index, block);
   }
 
+  preempts(index: number, block: number): boolean {
+    if (this.words[block + EPOCH] !== 0 && isFenced(this.thread, block))
+      this.lives.end(index, 'killed');
+    else if (this.words[block + ACTIVATION] !== 0) this.resume(index, block);
+    else return false;
+    return true;
+  }
+
   /** Lets a generator handler go on (STEPS-1). */
-  resume(index: number, block: number): void {
+  private resume(index: number, block: number): void {
     const steps = this.lives.stepsOf(index);
     if (steps === undefined) return;
     this.handled[0] += 1;
@@ -142,14 +153,6 @@ export class Scheduler implements TurnOwner {
 
   park(index: number, behaviour: number): void {
     this.lives.starts.park(index, [behaviour]);
-  }
-
-  isFenced(block: number): boolean {
-    return isFenced(this.thread, block);
-  }
-
-  fence(index: number): void {
-    this.lives.end(index, 'killed');
   }
 
   instance(block: number): ActorSelf {

@@ -14,10 +14,10 @@ const kind = kindText as BoundedQueueKind; // the suite gives one of the three
 const records = Number(recordsText);
 const { producers, consumers } = QUEUE_THREADS[kind];
 const memory = createQueueMemory(kind);
-const { words, round, done, results, buffer } = memory;
+const { words, round, done, results, shared } = memory;
 
 function start(role: QueueTask['role'], index: number): Thread {
-  const data: QueueTask = { kind, role, index, records, buffer };
+  const data: QueueTask = { kind, role, index, records, shared };
   return nodeThreads().start({ name: `${role} ${index}`, entry: ENTRY, data }, {
     onMessage: () => undefined,
     onError: (error) => {

@@ -2,6 +2,7 @@
  * What the threads of a queue sample share: the queue, and the words by which the main thread
  * starts a round and hears of its end.
  */
+import type { ArenaMemory } from '@ganglion/memory/contract';
 import {
   attachRegion, boundedQueueWords, createBoundedQueue, createRegion, planRegion,
 } from '@ganglion/memory';
@@ -22,7 +23,7 @@ export interface QueueTask {
   readonly index: number;
   /** Records of all threads together. */
   readonly records: number;
-  readonly buffer: SharedArrayBuffer;
+  readonly shared: ArenaMemory;
 }
 
 /** A record: its producer, its sequence number, a word made of both, one to spare. */
@@ -75,11 +76,11 @@ function memoryOf(kind: BoundedQueueKind, region: Region<SectionName>): QueueMem
 /** The main thread's view of an empty queue. */
 export function createQueueMemory(
   kind: BoundedQueueKind,
-): QueueMemory & { readonly buffer: SharedArrayBuffer } {
+): QueueMemory & { readonly shared: ArenaMemory } {
   const region = createRegion(planOf(kind));
-  return { ...memoryOf(kind, region), buffer: region.buffer };
+  return { ...memoryOf(kind, region), shared: region.memory };
 }
 
 /** A thread's view. */
-export const openQueueMemory = (kind: BoundedQueueKind, buffer: SharedArrayBuffer): QueueMemory =>
-  memoryOf(kind, attachRegion(planOf(kind), buffer));
+export const openQueueMemory = (kind: BoundedQueueKind, shared: ArenaMemory): QueueMemory =>
+  memoryOf(kind, attachRegion(planOf(kind), shared));

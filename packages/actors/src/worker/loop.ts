@@ -100,6 +100,7 @@ export class WorkerLoop {
     const { runQueue, notices } = mail;
     runQueue.onFirst = () => notices.wake(this.thread.index);
     await this.sleeper.sleep(() => !this.scheduler.idle || !this.running || waits.isCalled);
+    this.scheduler.stealing.woken();
     runQueue.onFirst = undefined;
   }
 }

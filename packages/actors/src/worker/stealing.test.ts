@@ -120,6 +120,32 @@ describe('ACTORS-S2', () => {
     expect(asked).toBeGreaterThan(8);
     expect(asked).toBeLessThan(30);
   });
+
+  test('STEALING-4: after many refusals, actors that may move are shared at once', async () => {
+    const stepped = system();
+    const [victim, thief] = stepped.workers.map(({ scheduler }) => scheduler.stealing);
+    const { words, mail } = stepped.workers[1].thread;
+    const sleeping = mail.threadBlock + ThreadBlock.word.sleeping;
+    const isWokenAt = (nowMs: number): boolean => {
+      words[sleeping] = 1;
+      victim.share(nowMs);
+      if (words[sleeping] === 1) return false;
+      thief.woken();
+      thief.ask(nowMs);
+      victim.answer();
+      return true;
+    };
+    for (let n = 0; n < 8; n++) stepped.spawn(0, Settled).tell.add();
+    stepped.step(0, 1);
+    const wokenMs = Array.from({ length: 230 }, (_, nowMs) => nowMs).filter(isWokenAt);
+    expect(wokenMs).toEqual([1, 3, 7, 15, 31, 63, 127, 227]);
+    await stepped.settle();
+    for (let n = 0; n < 9; n++) stepped.spawn(0, Mobile).tell.add();
+    stepped.step(0, 1);
+    expect(isWokenAt(230)).toBe(true);
+    await stepped.settle();
+    expect(shares()).toEqual([8 + 5, 4]);
+  });
 });
 
 test('the state, the mail and the signals of an actor move with it', async () => {

@@ -9,7 +9,8 @@
  *   not runnable.
  * STEALING-3: a worker asks one other at a time; who asks again takes back what was not answered.
  * STEALING-4: asking and waking slow down while nothing is handed over, so that actors which must
- *   stay cost the idle workers no CPU.
+ *   stay cost the idle workers no CPU. Waking is quick again as soon as an actor that may move has
+ *   a turn, and who is woken asks.
  */
 import { createReturnStacks } from '@ganglion/memory';
 import type { ReturnStacks } from '@ganglion/memory';
@@ -29,6 +30,7 @@ const REQUEST = ThreadBlock.word.stealRequest;
 const HANDED = ThreadBlock.word.handed;
 const SLEEPING = ThreadBlock.word.sleeping;
 const RUNNABLE = ThreadBlock.word.runnable;
+const TURN_ACTOR = ThreadBlock.word.turnActor;
 const HANDED_MAX = 64;
 /** Entries at the tail that a worker looks at for an answer. */
 const LOOKED_MAX = 128;
@@ -105,6 +107,11 @@ export class Stealing {
       this.asked = victim;
   }
 
+  /** This worker has slept: who woke it may have actors for it. */
+  woken(): void {
+    this.askPauseMs = Math.min(this.askPauseMs, WAKE_MS / 2);
+  }
+
   /** Wakes a worker that sleeps while this one has many runnable actors. */
   share(nowMs: number): void {
     const runnable = this.mail.runQueue.size;
@@ -112,7 +119,8 @@ export class Stealing {
     if (this.runnableOf(this.thread.index) !== runnable)
       this.words[this.mail.threadBlock + RUNNABLE] = runnable;
     if (runnable < STEAL_THRESHOLD || this.workers === 1) return;
-    if (nowMs < this.wakeMs + this.wakePauseMs) return;
+    const isWorthIt = this.mayMove(this.words[this.mail.threadBlock + TURN_ACTOR]);
+    if (nowMs < this.wakeMs + (isWorthIt ? WAKE_MS : this.wakePauseMs)) return;
     const sleeper = this.first((at) => this.words[at + SLEEPING] !== 0);
     if (sleeper === 0) return;
     this.wakeMs = nowMs;

@@ -351,7 +351,8 @@ export class Mailboxes {
     }
   }
 
-  private pullCredits(block: number): boolean {
+  /** Owner only: moves credits from the remote end to its own. False if there are none. */
+  pullCredits(block: number): boolean {
     for (;;) {
       const debt = this.words[block + REMOTE_DEBT];
       const free = Math.min(this.batch || 1, this.remoteHalf - debt);

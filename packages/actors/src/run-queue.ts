@@ -40,7 +40,7 @@ export class RunQueue implements WorkerQueue {
 
   /** @param capacity most entries; every actor of the system must fit. */
   constructor(capacity: number) {
-    const size = 2 ** Math.ceil(Math.log2(Math.max(2, capacity)));
+    const size = 1 << Math.ceil(Math.log2(Math.max(2, capacity)));
     this.others = new Int32Array(size);
     this.ahead = new Int32Array(size);
     this.mask = size - 1;

@@ -76,6 +76,8 @@ const { slotMask: SLOT_MASK, one: ONE, chunk: CHUNK_BITS, takenBit: TAKEN } = Sl
 /** One thread's end of a pool. */
 export interface SlotPoolThread {
   readonly places: SlotPoolPlaces;
+  /** Fills this thread's list if it is empty. Returns `places.list[0]`: 0 if no slot is free. */
+  stock(): number;
   /** A slot, now held by this thread, or 0 if there is none. */
   take(): number;
   /** Gives back a slot that this thread holds. @throws AssertionError if it is free already. */
@@ -221,6 +223,10 @@ class ThreadEnd implements SlotPoolThread {
     this.places = Object.freeze({ list, holders, taken, free });
     this.usedAtOpen = 0;
     if ((Atomics.load(memory.words, this.pass) & 1) !== 0) this.passed();
+  }
+
+  stock(): number {
+    return (this.list[0] ||= this.refill());
   }
 
   take(): number {

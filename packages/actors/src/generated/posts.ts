@@ -3,8 +3,8 @@
  * numbers for arguments: the half that checks fields is then small enough for V8 to put it into the
  * handler, where the object of the fields is never made.
  *
- * SENDER-2: a post does the steps of Mailboxes.open and send with constants for positions. It does
- *   them only where none of their rare branches is taken; everything else goes through the two.
+ * SENDER-2: a post does the steps of Mailboxes.open and send with constants for positions. A tell
+ *   to an actor that has ended, or for which there is no slot, goes through the two.
  */
 import { ActorBlock, MessageSlot } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
@@ -27,17 +27,19 @@ export interface Posted {
 
 /** Statements that post to actor `low`, `high` of this thread, or else run `otherwise`. */
 export function localPost(mail: Mailboxes, posted: Posted, otherwise: string): string {
-  // One condition, not four: V8 would compute `block` anew for each. The debt is on the owner's
-  // cache line, which a look from another thread would take from it.
+  // One condition, not three: V8 would compute `block` anew for each. Nothing of the owner's cache
+  // line is read before it, which a look from another thread would take from the owner.
   return `const block = ${blockOf(mail, 'low')};
-    const free = freeList[0];
-    const differs = (words[block + ${shared.owner}] ^ ${mail.thread}) | ${OTHER_ID} |
-      words[block + ${shared.remoteStack}];
-    const debt = differs === 0 ? words[block + ${block.localDebt}] : ${mail.localHalf};
-    if (free === 0 || debt >= ${mail.localHalf}) return ${otherwise};
+    if (((words[block + ${shared.owner}] ^ ${mail.thread}) | ${OTHER_ID}) !== 0)
+      return ${otherwise};
+    if (words[block + ${shared.remoteStack}] !== 0) mail.refill(block);
+    const free = freeList[0] || slots.stock();
+    if (free === 0 ||
+      (words[block + ${block.localDebt}] >= ${mail.localHalf} && !mail.pullCredits(block)))
+      return ${otherwise};
     ${slotOf(mail, posted)}
     words[header + ${slot.toLow}] = low;
-    words[block + ${block.localDebt}] = debt + 1;
+    words[block + ${block.localDebt}] += 1;
     const tail = words[block + ${block.mailboxTail}];
     if (tail === 0) words[block + ${block.mailboxHead}] = slot;
     else words[${slotWord(mail, slotIn(mail, 'tail'))} + ${slot.next}] = slot;
@@ -48,7 +50,7 @@ export function localPost(mail: Mailboxes, posted: Posted, otherwise: string): s
 /** The same to an actor of another thread. */
 export function remotePost(mail: Mailboxes, posted: Posted, otherwise: string): string {
   return `const block = ${blockOf(mail, 'low')};
-    const free = freeList[0];
+    const free = freeList[0] || slots.stock();
     if (words[block + ${shared.owner}] === ${mail.thread} || (${OTHER_ID}) !== 0 || free === 0)
       return ${otherwise};
     mail.openRemote(low, block);

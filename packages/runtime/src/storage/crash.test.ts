@@ -4,7 +4,9 @@ import { describe, expect, it } from 'vitest';
 
 import type { Log, Random, Storage } from '../contract.js';
 import { seededRandom } from '../random.js';
-import type { Files, OpenFile } from './files.js';
+import type { Files, OpenMode } from './files.js';
+import type { OpenFile } from './open-file.js';
+import { RECORD_HEADER_BYTES, writeRecord } from './log-format.js';
 import { storageOn } from './node-storage.js';
 
 const SECTOR_BYTES = 16;
@@ -48,7 +50,7 @@ class ForgetfulDisk implements Files {
     this.#callsLeft = Infinity;
   }
 
-  async open(path: string, mode: 'read' | 'create' | 'update'): Promise<OpenFile> {
+  async open(path: string, mode: OpenMode): Promise<OpenFile> {
     this.#call();
     let inode = this.#current.get(path);
     if (inode === undefined) {
@@ -294,6 +296,21 @@ describe('a crash at any call', () => {
     }
     // Batches end at 0, 4, 8 and 12; other lengths are torn ones.
     expect(kept.size).toBeGreaterThan(6);
+  });
+
+  it('LOG-1: what a killed process wrote and the next one has read is durable', async () => {
+    const disk = new ForgetfulDisk();
+    const open = (): Promise<Log> => storageOn(disk, { root: '/root' }).openLog('log');
+    const first = await open();
+    first.append(bytes(OLD));
+    await first.close();
+    const file = await disk.open('/root/log', 'update');
+    const record = new Uint8Array(RECORD_HEADER_BYTES + NEW.length);
+    writeRecord(record, bytes(NEW), { index: 1, batchStart: 1 });
+    await file.write(record, await file.size());
+    expect(await records(await open())).toEqual([OLD, NEW]);
+    disk.restart(seededRandom(1));
+    expect(await records(await open())).toEqual([OLD, NEW]);
   });
 
   it('LOG: truncate is durable once it resolved, and nothing dropped comes back', async () => {

@@ -1,4 +1,4 @@
-/** CRC-32C (Castagnoli; RFC 3720 appendix B.4), four bytes at a time. */
+/** CRC-32C (Castagnoli; RFC 3720 appendix B.4), eight bytes at a time. */
 
 const POLYNOMIAL = 0x82f63b78;
 
@@ -13,23 +13,29 @@ function tableOf(zeros: number): Int32Array {
   });
 }
 
-const [LAST, THIRD, SECOND, FIRST] = [0, 1, 2, 3].map(tableOf) as [
-  Int32Array, Int32Array, Int32Array, Int32Array,
-];
+const TABLES = Int32Array.from([0, 1, 2, 3, 4, 5, 6, 7].flatMap((zeros) => [...tableOf(zeros)]));
+
+/** What the four bytes of a word leave, if `zeros` more bytes follow it. */
+function remainderOf(word: number, zeros: number): number {
+  // All indices are in range, by the masks.
+  return (TABLES[256 * (zeros + 3) + (word & 0xff)] as number)
+    ^ (TABLES[256 * (zeros + 2) + ((word >>> 8) & 0xff)] as number)
+    ^ (TABLES[256 * (zeros + 1) + ((word >>> 16) & 0xff)] as number)
+    ^ (TABLES[256 * zeros + (word >>> 24)] as number);
+}
 
 /** The checksum of `bytes`, or of what `previous` is the checksum of followed by `bytes`. */
 export function crc32c(bytes: Uint8Array, previous = 0): number {
+  const { length } = bytes;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, length);
   let crc = ~previous;
   let at = 0;
-  // All indices are in range: of the bytes by the loops, of the tables by the masks.
-  for (; at + 4 <= bytes.length; at += 4) {
-    crc ^= (bytes[at] as number) | ((bytes[at + 1] as number) << 8)
-      | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24);
-    crc = (FIRST[crc & 0xff] as number) ^ (SECOND[(crc >>> 8) & 0xff] as number)
-      ^ (THIRD[(crc >>> 16) & 0xff] as number) ^ (LAST[crc >>> 24] as number);
+  for (; at + 8 <= length; at += 8) {
+    crc = remainderOf(crc ^ view.getInt32(at, true), 4)
+      ^ remainderOf(view.getInt32(at + 4, true), 0);
   }
-  for (; at < bytes.length; at += 1) {
-    crc = (LAST[(crc ^ (bytes[at] as number)) & 0xff] as number) ^ (crc >>> 8);
+  for (; at < length; at += 1) {
+    crc = (TABLES[(crc ^ view.getUint8(at)) & 0xff] as number) ^ (crc >>> 8);
   }
   return ~crc >>> 0;
 }

@@ -2,26 +2,19 @@
  * The calls on the file system that storage is made of, as a value, so that a test can make any of
  * them fail or be the last before a crash.
  */
-import { writeSync } from 'node:fs';
+import { constants, writeSync } from 'node:fs';
 import { link, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
 
-/** An open file. */
-export interface OpenFile {
-  readonly size: () => Promise<number>;
-  /** Fills `target` from `offset`; resolves with the bytes that there were. */
-  readonly read: (target: Uint8Array, offset: number) => Promise<number>;
-  /** Writes all bytes at `offset`. */
-  readonly write: (bytes: Uint8Array, offset: number) => Promise<void>;
-  readonly truncate: (size: number) => Promise<void>;
-  /** Resolves when content and size are on stable storage. */
-  readonly sync: () => Promise<void>;
-  readonly close: () => Promise<void>;
-}
+import { BLOCK_BYTES, directFile, pageAligned } from './direct-file.js';
+import type { OpenFile } from './open-file.js';
 
-/** How a file is opened: `create` makes or empties it, the others need it to be there. */
-export type OpenMode = 'read' | 'create' | 'update';
+/**
+ * How a file is opened: `create` makes or empties it, the others need it to be there. A write to a
+ * `log` may leave zeros in the rest of its last block.
+ */
+export type OpenMode = 'read' | 'create' | 'update' | 'log';
 
 /** The file system; paths are absolute. */
 export interface Files {
@@ -40,7 +33,7 @@ export interface Files {
 }
 
 const FLAGS: Readonly<Record<OpenMode, string>> = Object.freeze({
-  read: 'r', create: 'w', update: 'r+',
+  read: 'r', create: 'w', update: 'r+', log: 'r+',
 });
 
 /** Whether the file system says that there is no such file. */
@@ -65,10 +58,31 @@ async function readFully(handle: FileHandle, target: Uint8Array, offset: number)
 /** So much goes to the page cache in less time than another thread takes to begin. */
 const QUICK_BYTES = 32 * 1_024;
 
+async function writeCached(handle: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
+  const done =
+    bytes.length > QUICK_BYTES ? 0 : writeSync(handle.fd, bytes, 0, bytes.length, offset);
+  await writeFully(handle, bytes.subarray(done), offset + done);
+}
+
 async function writeFully(handle: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
-  let done = bytes.length > QUICK_BYTES ? 0 : writeSync(handle.fd, bytes, 0, bytes.length, offset);
+  let done = 0;
   while (done < bytes.length) {
     done += (await handle.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
+  }
+}
+
+/** Undefined where the system refuses direct access, or such blocks as ours. */
+async function openDirect(path: string): Promise<FileHandle | undefined> {
+  // Elsewhere O_DSYNC may leave the bytes in the drive's cache.
+  if (process.platform !== 'linux') return undefined;
+  let handle: FileHandle | undefined;
+  try {
+    handle = await open(path, constants.O_RDWR | constants.O_DIRECT | constants.O_DSYNC);
+    await handle.read(pageAligned(BLOCK_BYTES), 0, BLOCK_BYTES, 0);
+    return handle;
+  } catch {
+    await handle?.close();
+    return undefined;
   }
 }
 
@@ -89,14 +103,19 @@ export const nodeFiles: Files = Object.freeze({
   syncFolder,
   open: async (path: string, mode: OpenMode): Promise<OpenFile> => {
     const handle = await open(path, FLAGS[mode]);
-    return {
+    const file: OpenFile = {
       size: async () => (await handle.stat()).size,
       read: (target, offset) => readFully(handle, target, offset),
-      write: (bytes, offset) => writeFully(handle, bytes, offset),
+      write: (bytes, offset) => writeCached(handle, bytes, offset),
       truncate: (size) => handle.truncate(size),
       sync: () => handle.datasync(),
       close: () => handle.close(),
     };
+    const direct = mode === 'log' ? await openDirect(path) : undefined;
+    return direct === undefined ? file : directFile(file, {
+      write: (blocks, offset) => writeFully(direct, blocks, offset),
+      close: () => direct.close(),
+    });
   },
   link: async (from: string, to: string) => {
     try {

@@ -7,7 +7,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { LockAttempt, Random } from '../contract.js';
 import { seededRandom } from '../random.js';
 import { nodeFiles } from './files.js';
-import type { Files, OpenFile } from './files.js';
+import type { Files } from './files.js';
+import type { OpenFile } from './open-file.js';
 import { nodeProcesses, ProcessLock } from './node-lock.js';
 import { nodeStorage, storageOn } from './node-storage.js';
 

@@ -10,9 +10,10 @@ import assert from 'node:assert/strict';
 
 import type { Log, LogRecord } from '../contract.js';
 import { RuntimeError } from '../errors.js';
-import type { OpenFile } from './files.js';
-import { readRecord, RECORD_HEADER_BYTES, scanLog, writeRecord } from './log-format.js';
+import { LogBatch } from './log-batch.js';
+import { LOG_MAGIC, readRecord, RECORD_HEADER_BYTES, scanLog } from './log-format.js';
 import type { ByteSource, LogContents } from './log-format.js';
+import type { OpenFile } from './open-file.js';
 import type { StorageLimits } from './options.js';
 import { Serial } from './serial.js';
 
@@ -63,11 +64,10 @@ class NodeLog implements Log {
   readonly #offsets: number[];
   readonly #serial = new Serial();
   #endOffset: number;
-  /** Where the file ends. */
+  /** Up to where the file was written. */
   #size: number;
-  #writing: readonly Uint8Array[] = [];
-  #pending: Uint8Array[] = [];
-  #pendingBytes = 0;
+  #writing = new LogBatch();
+  #pending = new LogBatch();
   #queuedSync: Promise<void> | undefined;
   #truncations = 0;
   #truncating = false;
@@ -82,7 +82,7 @@ class NodeLog implements Log {
   }
 
   get length(): number {
-    return this.#offsets.length + this.#writing.length + this.#pending.length;
+    return this.#offsets.length + this.#writing.offsets.length + this.#pending.offsets.length;
   }
 
   append(bytes: Uint8Array): number {
@@ -93,14 +93,14 @@ class NodeLog implements Log {
       const message = `the record has ${bytes.length} bytes, the limit is ${recordBytesMax}`;
       throw new RuntimeError('RUNTIME_STORAGE_LIMIT', message);
     }
-    const wanted = this.#pendingBytes + bytes.length + RECORD_HEADER_BYTES;
+    const wanted = this.#pending.sizeBytes + bytes.length + RECORD_HEADER_BYTES;
     if (wanted > logBufferBytesMax) {
       const message = `${wanted} bytes wait for a sync, the limit is ${logBufferBytesMax}`;
       throw new RuntimeError('RUNTIME_LOG_BUFFER_FULL', message);
     }
-    this.#pendingBytes = wanted;
-    return this.#offsets.length + this.#writing.length
-      + this.#pending.push(new Uint8Array(bytes)) - 1;
+    const index = this.length;
+    this.#pending.add(bytes, index);
+    return index;
   }
 
   async sync(): Promise<void> {
@@ -118,8 +118,9 @@ class NodeLog implements Log {
       const offset = this.#offsets[index];
       if (offset === undefined) {
         const at = index - this.#offsets.length;
-        const kept = this.#writing[at] ?? this.#pending[at - this.#writing.length];
-        yield { index, bytes: new Uint8Array(kept as Uint8Array) }; // by invariant 1
+        const kept =
+          this.#writing.payloadAt(at) ?? this.#pending.payloadAt(at - this.#writing.offsets.length);
+        yield { index, bytes: kept as Uint8Array }; // by invariant 1
         continue;
       }
       const end = this.#offsets[index + 1] ?? this.#endOffset;
@@ -159,33 +160,23 @@ class NodeLog implements Log {
   }
 
   async #writeBatch(): Promise<void> {
-    if (this.#pending.length === 0) return;
-    const batchStart = this.#offsets.length;
-    const end = this.#endOffset + this.#pendingBytes;
+    const batch = this.#pending;
+    if (batch.sizeBytes === 0) return;
+    const end = this.#endOffset + batch.sizeBytes;
     const growth = Math.min(Math.max(end, GROWTH_BYTES.min), GROWTH_BYTES.max);
-    const bytes = new Uint8Array(this.#pendingBytes + (end > this.#size ? growth : 0));
+    const bytes = batch.padded(end > this.#size ? growth : 0);
     this.#size = Math.max(this.#size, this.#endOffset + bytes.length);
-    this.#writing = this.#pending;
-    this.#pending = [];
-    this.#pendingBytes = 0;
-    const offsets: number[] = [];
-    let at = 0;
-    for (const [position, payload] of this.#writing.entries()) {
-      offsets.push(this.#endOffset + at);
-      at += writeRecord(bytes.subarray(at), payload, { index: batchStart + position, batchStart });
-    }
+    this.#pending = this.#writing;
+    this.#writing = batch;
     await this.#parts.file.write(bytes, this.#endOffset);
     await this.#parts.file.sync();
-    for (const offset of offsets) this.#offsets.push(offset);
-    this.#endOffset += at;
-    this.#writing = [];
+    for (const offset of batch.offsets) this.#offsets.push(this.#endOffset + offset);
+    this.#endOffset = end;
+    batch.truncate(0);
   }
 
   async #truncateNow(length: number): Promise<void> {
-    const keep = Math.max(length - this.#offsets.length, 0);
-    for (const dropped of this.#pending.splice(keep)) {
-      this.#pendingBytes -= dropped.length + RECORD_HEADER_BYTES;
-    }
+    this.#pending.truncate(Math.max(length - this.#offsets.length, 0));
     const endOffset = this.#offsets[length];
     if (endOffset === undefined) return;
     this.#truncations += 1;
@@ -205,7 +196,7 @@ class NodeLog implements Log {
 
   /** A closed log ends with its last record; not synced, since zeros do no harm. */
   async #cutZeros(): Promise<void> {
-    if (this.#size > this.#endOffset) await this.#parts.file.truncate(this.#endOffset);
+    await this.#parts.file.truncate(this.#endOffset);
   }
 
   async #closeNow(): Promise<void> {
@@ -245,9 +236,8 @@ export async function openNodeLog(parts: NodeLogParts): Promise<Log> {
   const { name, file } = parts;
   const size = await file.size();
   const contents = await scanLog(name, new WindowSource(file, size));
-  if (contents.endOffset < size) {
-    await file.truncate(contents.endOffset);
-    await file.sync();
-  }
+  if (contents.endOffset < size) await file.truncate(contents.endOffset);
+  // A process that was killed may have left records that are read here and were never synced.
+  if (size > LOG_MAGIC.length) await file.sync();
   return new NodeLog(parts, contents);
 }

@@ -10,7 +10,8 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { LockAttempt, Log, Storage } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import { isMissing, nodeFiles } from './files.js';
-import type { Files, OpenFile } from './files.js';
+import type { Files, OpenMode } from './files.js';
+import type { OpenFile } from './open-file.js';
 import { LOG_MAGIC } from './log-format.js';
 import { requireName } from './names.js';
 import { nodeProcesses, ProcessLock } from './node-lock.js';
@@ -80,7 +81,7 @@ class NodeStorage implements Storage {
   append(name: string, bytes: Uint8Array): Promise<void> {
     return this.#exclusive(name, async (path) => {
       this.#requireNoLog(name);
-      const file = await this.#openIfThere(path);
+      const file = await this.#openIfThere(path, 'update');
       if (file === undefined) {
         this.#requireSize(name, bytes.length);
         await this.#writeWhole(path, bytes);
@@ -165,15 +166,15 @@ class NodeStorage implements Storage {
   }
 
   async #openOrBegin(path: string): Promise<OpenFile> {
-    const file = await this.#openIfThere(path);
+    const file = await this.#openIfThere(path, 'log');
     if (file !== undefined) return file;
     await this.#writeWhole(path, LOG_MAGIC);
-    return this.#files.open(path, 'update');
+    return this.#files.open(path, 'log');
   }
 
-  async #openIfThere(path: string): Promise<OpenFile | undefined> {
+  async #openIfThere(path: string, mode: OpenMode): Promise<OpenFile | undefined> {
     try {
-      return await this.#files.open(path, 'update');
+      return await this.#files.open(path, mode);
     } catch (error) {
       if (isMissing(error)) return undefined;
       throw error;

@@ -15,7 +15,7 @@ const MEMBER = fileURLToPath(new URL('./member.js', import.meta.url));
 /** What a member says of itself when it is asked. */
 export interface MemberReport {
   readonly isLeading: boolean;
-  /** Calls of fdatasync since it was started. */
+  /** Calls of fdatasync, and writes with O_DSYNC, since it was started. */
   readonly syncs: number;
 }
 

@@ -5,30 +5,15 @@
  *
  * Arguments: id, folder, and as JSON the addresses of all members and of this one's door.
  */
-import { open } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
 import { raft } from '@ganglion/distribution';
 import { nodeRuntime, nodeStorage, tcpTransport } from '@ganglion/runtime';
 import type { Connection } from '@ganglion/runtime/contract';
 import type { MemberReport } from './group.js';
+import { countSyncs } from './sync-count.js';
 import { COMMAND_BYTES, ELECTION, TICKET_BYTES } from './workload.js';
 
 const [id = '', root = '', membersText = '{}', door = ''] = process.argv.slice(2);
 const addresses = new Map(Object.entries(JSON.parse(membersText) as Record<string, string>));
-
-/** Counts the calls of fdatasync that have succeeded, whoever makes them (CLUSTER-C10). */
-async function countSyncs(): Promise<{ count: number }> {
-  const counter = { count: 0 };
-  const handle = await open(fileURLToPath(import.meta.url));
-  const prototype = Object.getPrototypeOf(handle) as { datasync: () => Promise<void> };
-  await handle.close();
-  const { datasync } = prototype;
-  prototype.datasync = async function counted(): Promise<void> {
-    await datasync.call(this);
-    counter.count += 1;
-  };
-  return counter;
-}
 
 const syncs = await countSyncs();
 const { clock, timers, random } = nodeRuntime();

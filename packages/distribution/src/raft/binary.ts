@@ -20,9 +20,11 @@ function malformed(what: string): RuntimeError {
   return new RuntimeError('RUNTIME_CODEC_MALFORMED', what);
 }
 
-/** Writes into memory that it gives away, and never writes there again. */
+/** Writes values one after the other, and never again into memory that was taken. */
 export class ByteWriter {
   #buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+  #memory = this.#buffer.buffer;
+  #numbers = new DataView(this.#memory);
   #start = 0;
   #at = 0;
 
@@ -34,21 +36,21 @@ export class ByteWriter {
 
   count(value: number): void {
     this.#reserve(COUNT_BYTES);
-    this.#buffer.writeDoubleLE(value, this.#at);
+    this.#numbers.setFloat64(this.#at, value, true);
     this.#at += COUNT_BYTES;
   }
 
   text(value: string): void {
     // A UTF-16 unit takes 3 bytes at most.
     this.#reserve(LENGTH_BYTES + 3 * value.length);
-    const length = this.#buffer.write(value, this.#at + LENGTH_BYTES);
-    this.#buffer.writeUInt32LE(length, this.#at);
+    const length = this.#encode(value, this.#at + LENGTH_BYTES);
+    this.#numbers.setUint32(this.#at, length, true);
     this.#at += LENGTH_BYTES + length;
   }
 
   bytes(value: Uint8Array): void {
     this.#reserve(LENGTH_BYTES + value.length);
-    this.#buffer.writeUInt32LE(value.length, this.#at);
+    this.#numbers.setUint32(this.#at, value.length, true);
     this.#buffer.set(value, this.#at + LENGTH_BYTES);
     this.#at += LENGTH_BYTES + value.length;
   }
@@ -63,11 +65,26 @@ export class ByteWriter {
     this.#at = this.#start;
   }
 
+  /** What was written since `clear`; good until the next `clear`. */
+  view(): Uint8Array {
+    return new Uint8Array(this.#memory, this.#start, this.#at - this.#start);
+  }
+
   /** What was written since `clear`; it is the caller's. */
   take(): Uint8Array {
-    const taken = new Uint8Array(this.#buffer.buffer, this.#start, this.#at - this.#start);
+    const taken = this.view();
     this.#start = this.#at;
     return taken;
+  }
+
+  /** Returns the bytes that it took. As in reading, a loop is cheaper for short ASCII. */
+  #encode(value: string, at: number): number {
+    for (let each = 0; each < value.length; each += 1) {
+      const unit = value.charCodeAt(each);
+      if (unit >= 0x80 || value.length > SHORT_TEXT) return this.#buffer.write(value, at);
+      this.#buffer[at + each] = unit;
+    }
+    return value.length;
   }
 
   #reserve(count: number): void {
@@ -77,6 +94,8 @@ export class ByteWriter {
     const buffer = Buffer.allocUnsafeSlow(Math.max(BUFFER_BYTES, 2 * (length + count)));
     buffer.set(this.#buffer.subarray(this.#start, this.#at));
     this.#buffer = buffer;
+    this.#memory = buffer.buffer;
+    this.#numbers = new DataView(this.#memory);
     this.#start = 0;
     this.#at = length;
   }
@@ -102,9 +121,10 @@ export class ByteReader {
   count(): number {
     const at = this.#skip(COUNT_BYTES);
     for (let each = 0; each < COUNT_BYTES; each += 1) SCRATCH[each] = this.#bytes[at + each] ?? 0;
-    const [value = 0] = SCRATCH_NUMBER;
+    const value = SCRATCH_NUMBER[0] ?? 0;
     if (!Number.isSafeInteger(value) || value < 0) throw malformed(`${value} is no count`);
-    return value;
+    // V8 keeps a number that was read as a float on the heap, in every object that gets it.
+    return Math.trunc(value);
   }
 
   text(): string {
@@ -223,14 +243,15 @@ export function pairOf<A, B>(first: Form<A>, second: Form<B>): Form<readonly [A,
 }
 
 export function record<T extends object>(forms: FormsOf<T>): Form<T> {
-  const fields = Object.entries(forms) as [keyof T, Form<T[keyof T]>][];
+  const fields = (Object.entries(forms) as [keyof T, Form<T[keyof T]>][])
+    .map(([name, form]) => ({ name, form }));
   return {
     write: (to, value) => {
-      for (const [name, form] of fields) form.write(to, value[name]);
+      for (const { name, form } of fields) form.write(to, value[name]);
     },
     read: (from) => {
       const value: Partial<T> = {};
-      for (const [name, form] of fields) value[name] = form.read(from);
+      for (const { name, form } of fields) value[name] = form.read(from);
       return value as T; // every field is there
     },
   };
@@ -268,6 +289,13 @@ export function encode<T>(form: Form<T>, value: T): Uint8Array {
   writer.clear();
   form.write(writer, value);
   return writer.take();
+}
+
+/** Good until anything else is encoded: for who copies it at once. */
+export function encodeView<T>(form: Form<T>, value: T): Uint8Array {
+  writer.clear();
+  form.write(writer, value);
+  return writer.view();
 }
 
 /** @throws RuntimeError RUNTIME_CODEC_MALFORMED for all but one value of this form */

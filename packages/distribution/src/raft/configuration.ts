@@ -19,10 +19,20 @@ export function isVoter({ voters, outgoing }: Configuration, id: string): boolea
 
 /** The last index that a majority of every set of voters has reached. */
 export function agreedIndex(of: Configuration, reachedBy: (id: string) => number): number {
-  return Math.min(...votersOf(of).map((voters) => {
-    const reached = voters.map(reachedBy).toSorted((a, b) => a - b);
-    return reached[reached.length - majority(voters)] ?? 0;
-  }));
+  const agreed = agreedAmong(of.voters, reachedBy);
+  return of.outgoing.length === 0 ? agreed : Math.min(agreed, agreedAmong(of.outgoing, reachedBy));
+}
+
+/** Voters are few: to count them for each index is cheaper than to sort. */
+function agreedAmong(voters: readonly string[], reachedBy: (id: string) => number): number {
+  const reached = voters.map(reachedBy);
+  let agreed = 0;
+  for (const index of reached) {
+    let count = 0;
+    for (const other of reached) if (other >= index) count += 1;
+    if (index > agreed && count >= majority(voters)) agreed = index;
+  }
+  return agreed;
 }
 
 /** @param votes by those who have answered */

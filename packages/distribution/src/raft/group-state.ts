@@ -91,10 +91,13 @@ export class GroupState {
 
   /** Sessions that have leases or wait for some, and how often each was renewed. */
   claimants(): readonly (Session & { readonly renewals: number })[] {
-    const claims = [...this.#leases.values()].flatMap((lease) => lease.claims);
-    const nodes = new Set(claims.map(({ node }) => node));
-    return [...this.#sessions].flatMap(([node, { boot, renewals }]) =>
-      (nodes.has(node) ? [{ node, boot, renewals }] : []));
+    const nodes = new Set<string>();
+    for (const { claims } of this.#leases.values()) for (const { node } of claims) nodes.add(node);
+    const claimants = [];
+    for (const [node, { boot, renewals }] of this.#sessions) {
+      if (nodes.has(node)) claimants.push({ node, boot, renewals });
+    }
+    return claimants;
   }
 
   /** Applies a command, or says that it has no effect. */

@@ -163,6 +163,7 @@ export class Leader {
 
   #commit(): void {
     const { log, options, term } = this.#parts;
+    if (log.committed === log.lastIndex) return;
     const reached = (id: string): number =>
       (id === options.id ? log.stored : this.#followers.get(id)?.match ?? 0);
     const agreed = agreedIndex(log.latest.configuration, reached);

@@ -20,7 +20,7 @@ export class LeaseWatch {
 
   /** Begins anew, as every leader does. */
   clear(): void {
-    this.#signs.clear();
+    if (this.#signs.size > 0) this.#signs.clear();
   }
 
   /** The sessions to end, because they were not renewed for long. */
@@ -28,14 +28,15 @@ export class LeaseWatch {
     sessions: readonly (Session & { readonly renewals: number })[],
     nowMs: number,
   ): readonly Expiry[] {
-    return sessions.flatMap(({ node, boot, renewals }) => {
+    const expired: Expiry[] = [];
+    for (const { node, boot, renewals } of sessions) {
       const sign = this.#signs.get(node);
       if (sign?.renewals !== renewals) this.#signs.set(node, { renewals, sinceMs: nowMs });
       else if (nowMs >= sign.sinceMs + this.#limitMs) {
         this.#signs.delete(node);
-        return [{ kind: 'expire', node, boot, renewals }];
+        expired.push({ kind: 'expire', node, boot, renewals });
       }
-      return [];
-    });
+    }
+    return expired;
   }
 }

@@ -55,6 +55,20 @@ async function founded(founders: readonly string[], options = {}) {
   return { members, group, member, leader, pass, time };
 }
 
+it('commits while its snapshot waits for the disk', async () => {
+  const storage = memoryStorage();
+  const replace = storage.replace.bind(storage);
+  const held: (() => void)[] = [];
+  storage.replace = async (name, content) => {
+    if (name === 'raft/snapshot') await new Promise<void>((resolve) => held.push(resolve));
+    await replace(name, content);
+  };
+  const { member, pass } = await founded(['a'], { storage, snapshotBytes: 1 });
+  for (const index of [1, 2, 3]) expect(await pass(member('a').propose(bytes('x')))).toBe(index);
+  expect(held).toHaveLength(1);
+  held[0]?.();
+});
+
 async function commandsOf(consensus: Consensus, count: number): Promise<readonly string[]> {
   const found: string[] = [];
   for await (const { command } of consensus.committed(1)) {

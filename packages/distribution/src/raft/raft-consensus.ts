@@ -33,7 +33,7 @@ import { resolveRaftOptions } from './raft-options.js';
 import type { RaftStore } from './raft-store.js';
 import { Reads } from './reads.js';
 import { Source } from './source.js';
-import type { Caller, Content } from './submissions.js';
+import type { Content } from './submissions.js';
 import { Submissions } from './submissions.js';
 
 /** Leases are renewed so often in the time that they last. */
@@ -123,7 +123,7 @@ class RaftConsensus implements Consensus {
   }
 
   propose(command: Uint8Array): Promise<number> {
-    return this.#submit((...call) => this.#submissions.propose(command, ...call));
+    return this.#submit(command);
   }
 
   async read(): Promise<void> {
@@ -137,10 +137,8 @@ class RaftConsensus implements Consensus {
   }
 
   async lease(name: string): Promise<Lease> {
-    const ask = (content: Content): Promise<number> =>
-      this.#submit((...call) => this.#submissions.add(content, ...call));
-    const epoch = await ask({ kind: 'acquire', name });
-    return this.#held.lease(name, epoch, () => ask({ kind: 'release', name, epoch }));
+    const epoch = await this.#submit({ kind: 'acquire', name });
+    return this.#held.lease(name, epoch, () => this.#submit({ kind: 'release', name, epoch }));
   }
 
   members(): readonly string[] {
@@ -194,13 +192,14 @@ class RaftConsensus implements Consensus {
     const end = (): void => {
       this.#renewalMs = nowMs;
     };
-    this.#submissions.add({ kind: 'renew' }, nowMs, { resolve: end, reject: end });
+    this.#submissions.add({ kind: 'renew' }, { resolve: end, reject: end });
   }
 
-  #submit(add: (sinceMs: number, caller: Caller) => void): Promise<number> {
+  #submit(asked: Uint8Array | Content): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#requireRunning();
-      add(this.#options.clock.monotonicMs(), { resolve, reject });
+      if ('kind' in asked) this.#submissions.add(asked, { resolve, reject });
+      else this.#submissions.propose(asked, { resolve, reject });
       this.#work();
     });
   }
@@ -230,6 +229,7 @@ class RaftConsensus implements Consensus {
   }
 
   #pass(leader: string, commands: readonly Uint8Array[]): void {
+    if (commands.length === 0) return;
     if (leader === this.#options.id) {
       for (const command of commands) attempt(() => this.#node.propose(command));
       return;

@@ -21,8 +21,10 @@ export interface RaftDriverParts {
 /** Does the work of a `RaftNode` in the order that `Ready` asks for, one after the other. */
 export class RaftDriver {
   readonly #parts: RaftDriverParts;
+  /** What waits for the disk. */
   #working: Promise<void> | undefined;
-  #isWorking = false;
+  /** A snapshot that is written beside the work. */
+  #compacting: Promise<void> | undefined;
   #isStopped = false;
   /** Of commands since the last snapshot. */
   #appliedBytes = 0;
@@ -33,50 +35,68 @@ export class RaftDriver {
 
   /** Begins what there is to do, unless that is under way. */
   work(): void {
-    if (this.#isWorking || this.#isStopped) return;
-    this.#working = this.#run().catch((error: unknown) => {
-      this.#isStopped = true;
-      this.#parts.failed(error);
-    });
+    try {
+      while (this.#working === undefined && !this.#isStopped) {
+        const ready = this.#parts.node.ready();
+        if (ready === undefined) return;
+        this.#begin(ready);
+      }
+    } catch (error) {
+      this.#fail(error);
+    }
   }
 
   /** Resolves when nothing is under way any more. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#working;
+    await this.#compacting;
   }
 
-  async #run(): Promise<void> {
-    const { node } = this.#parts;
-    this.#isWorking = true;
-    try {
-      for (let ready = node.ready(); ready !== undefined; ready = node.ready()) {
-        await this.#handle(ready);
-        if (this.#isStopped) return;
-      }
-    } finally {
-      // At once: whoever asks for work from here on must not be taken for served.
-      this.#isWorking = false;
-    }
-  }
-
-  async #handle(ready: Ready): Promise<void> {
-    const { node, store, send, restore, apply, confirmed, snapshotBytes } = this.#parts;
+  /** Most have nothing to store, and are done at once. */
+  #begin(ready: Ready): void {
+    const { send, apply, confirmed } = this.#parts;
+    const { hardState, snapshot, entries } = ready;
+    const isStored = hardState === undefined && snapshot === undefined && entries.length === 0;
     ready.urgent.forEach(send);
-    const saved = store.save(ready);
-    // While the disk works; a failure is the caller's, once that is done.
+    if (!isStored) this.#save(ready);
     apply(ready.committed);
     ready.reads.forEach(confirmed);
-    await saved;
-    if (this.#isStopped) return;
+    if (isStored) this.#finish(ready);
+  }
+
+  #save(ready: Ready): void {
+    this.#working = this.#parts.store.save(ready).then(() => {
+      this.#working = undefined;
+      if (this.#isStopped) return;
+      this.#finish(ready);
+      this.work();
+    }).catch((error: unknown) => this.#fail(error));
+  }
+
+  #finish(ready: Ready): void {
+    const { node, send, restore, snapshotBytes } = this.#parts;
     ready.messages.forEach(send);
     if (ready.snapshot !== undefined) restore(ready.snapshot);
     node.advance();
     for (const entry of ready.committed) this.#appliedBytes += sizeOf(entry);
     const last = ready.committed.at(-1);
-    if (last === undefined || this.#appliedBytes < snapshotBytes) return;
+    if (last !== undefined && this.#appliedBytes >= snapshotBytes) this.#compact(last.index);
+  }
+
+  #compact(index: number): void {
+    if (this.#compacting !== undefined) return;
+    const { node, store, save } = this.#parts;
     this.#appliedBytes = 0;
-    const snapshot = node.compact(last.index, this.#parts.save());
-    if (snapshot !== undefined) await store.compact(snapshot);
+    const snapshot = node.compact(index, save());
+    if (snapshot === undefined) return;
+    this.#compacting = store.compact(snapshot).then(() => {
+      this.#compacting = undefined;
+    }, (error: unknown) => this.#fail(error));
+  }
+
+  #fail(error: unknown): void {
+    this.#isStopped = true;
+    this.#parts.failed(error);
   }
 }

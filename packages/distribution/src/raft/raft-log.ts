@@ -92,12 +92,12 @@ export class RaftLog {
 
   /** The entries from `from` to `to`, of at most `bytesMax` of data but one at least. */
   slice(from: number, to: number = this.lastIndex, bytesMax: number = Infinity): readonly Entry[] {
-    assert(from > this.#before.index, `entry ${from} was dropped`);
+    if (from <= this.#before.index) assert.fail(`entry ${from} was dropped`);
     const first = from - this.#before.index - 1;
     const last = Math.min(to - this.#before.index, this.#entries.length);
     if (bytesMax === Infinity) return this.#entries.slice(first, last);
-    let [end, bytes] = [first, 0];
-    for (; end < last; end += 1) {
+    let end = first;
+    for (let bytes = 0; end < last; end += 1) {
       bytes += sizeOf(this.#entries[end] as Entry); // below the array's length
       if (end > first && bytes > bytesMax) break;
     }
@@ -106,8 +106,9 @@ export class RaftLog {
 
   /** The next entry, as the leader adds it. */
   append(entry: Entry): void {
-    assert(entry.index === this.lastIndex + 1, `entry ${entry.index} after ${this.lastIndex}`);
-    assert(entry.term >= this.lastTerm, `term ${entry.term} after ${this.lastTerm}`);
+    const { lastIndex, lastTerm } = this;
+    if (entry.index !== lastIndex + 1) assert.fail(`entry ${entry.index} after ${lastIndex}`);
+    if (entry.term < lastTerm) assert.fail(`term ${entry.term} after ${lastTerm}`);
     this.#entries.push(entry);
     this.#noteConfiguration(entry);
   }
@@ -125,9 +126,9 @@ export class RaftLog {
     if (this.termOf(previous.index) !== previous.term) return false;
     const differs = entries.findIndex(({ index, term }) => this.termOf(index) !== term);
     if (differs < 0) return true;
-    const [first] = entries.slice(differs);
+    const first = entries[differs];
     assert(first !== undefined, 'it was found');
-    this.#dropFrom(first.index);
+    if (first.index <= this.lastIndex) this.#dropFrom(first.index);
     for (const entry of entries.slice(differs)) this.append(entry);
     return true;
   }
@@ -152,7 +153,7 @@ export class RaftLog {
   }
 
   commitTo(index: number): void {
-    assert(index <= this.lastIndex, `committed ${index} of ${this.lastIndex}`);
+    if (index > this.lastIndex) assert.fail(`committed ${index} of ${this.lastIndex}`);
     this.#committed = Math.max(this.#committed, index);
   }
 

@@ -197,7 +197,7 @@ export class RaftNode {
 
   /** Takes a message to this node. */
   step(message: RaftMessage): void {
-    assert(message.to === this.id, `a message to ${message.to} came to ${this.id}`);
+    if (message.to !== this.id) assert.fail(`a message to ${message.to} came to ${this.id}`);
     const { term } = this.#hardState;
     if (message.kind === 'fetch') this.#fetches.add(message.from, message.index, message.waits);
     else if (message.kind === 'fetched') this.#learn(message);
@@ -349,7 +349,7 @@ export class RaftNode {
   }
 
   #hear(leader: string): void {
-    assert(this.#leader === undefined, `${leader} and ${this.id} lead in one term`);
+    if (this.#leader !== undefined) assert.fail(`${leader} and ${this.id} lead in one term`);
     this.#leaderId = leader;
     this.#election = undefined;
     this.#silence.end();
@@ -367,7 +367,7 @@ export class RaftNode {
   }
 
   #send(letter: Letter, term = this.#hardState.term): void {
-    this.#outbox.push({ ...letter, from: this.id, term });
+    this.#outbox.push({ from: this.id, term, ...letter });
   }
 
   #requireLeader(): Leader {

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { memoryStorage, seededRandom } from '@ganglion/runtime';
 import type { Storage } from '@ganglion/runtime/contract';
+import { SimulatedDisk, virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 import { FailingStorage, PowerFailure } from '../fixtures/failing-storage.js';
 import type { Entry, Ready, StoredState } from './contract.js';
@@ -107,6 +108,32 @@ it('RAFT-STORE-2: a power failure leaves the old state, the new or a part', asyn
       expect(isKept, `seed ${seed}, call ${calls}`).toBe(true);
     }
   }
+});
+
+it('RAFT-STORE-2: what is saved while a snapshot is written survives a crash', async () => {
+  const snapshots = new Set<number>();
+  for (let seed = 0; seed < 200; seed += 1) {
+    const { timers, run } = virtualTime();
+    const disk = new SimulatedDisk({ timers, random: seededRandom(seed) });
+    let saved = 0;
+    void open(disk.storage()).then(async (store) => {
+      const leaders = 3 + (seed % 7);
+      for (let index = 1; index <= 12; index += 1) {
+        const snapshot = { index, term: 1, configuration, data: data('') };
+        const parts = index === leaders ? { snapshot } : { entries: [command(index, 1)] };
+        await store.save(readyWith(parts));
+        saved = index;
+        if (index === 2) void store.compact(snapshot);
+      }
+    });
+    await run(seed / 3);
+    await disk.crash();
+    const [{ stored }] = await Promise.all([open(disk.storage()), run(100)]);
+    snapshots.add(stored.snapshot.index);
+    expect(stored.snapshot.index + stored.entries.length, `seed ${seed}`)
+      .toBeGreaterThanOrEqual(saved);
+  }
+  expect([...snapshots]).toEqual(expect.arrayContaining([0, 2, 3]));
 });
 
 it('a file that no node has written is refused in one sentence', async () => {

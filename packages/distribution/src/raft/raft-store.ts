@@ -5,13 +5,13 @@
  * RAFT-STORE-1: after a crash there is what a prefix of the saves left, with every save that had
  *   resolved; of the others a part from its beginning, as `Ready` allows.
  * RAFT-STORE-2: a snapshot and the log that follows it change together, by the replacement of one
- *   file.
+ *   file. While that is written, saves go to the old log and to the new one.
  */
 import assert from 'node:assert/strict';
 import type { Log, Storage } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import type { Form } from './binary.js';
-import { count, decode, encode, listOf, optional, record } from './binary.js';
+import { count, decode, encode, encodeView, listOf, optional, record } from './binary.js';
 import type {
   Configuration, Entry, HardState, Ready, Snapshot, StoredState,
 } from './contract.js';
@@ -53,6 +53,9 @@ export class RaftStore {
   readonly #storage: Storage;
   readonly #name: string;
   #log: Log;
+  /** The log of the snapshot that is being written. */
+  #nextLog: Log | undefined;
+  #compaction: Promise<void> | undefined;
   #generation: number;
   #hardState: HardState;
   #snapshot: Snapshot;
@@ -100,6 +103,7 @@ export class RaftStore {
   /** Resolves when everything of a `Ready` that is to be stored is on stable storage. */
   async save({ hardState, snapshot, entries }: Ready): Promise<void> {
     if (snapshot !== undefined) {
+      await this.#compaction;
       this.#hardState = hardState ?? this.#hardState;
       this.#entries.length = 0;
       this.#snapshot = snapshot;
@@ -109,51 +113,59 @@ export class RaftStore {
     }
     if (hardState === undefined && entries.length === 0) return;
     this.#note({ hardState, entries });
-    this.#append(this.#log, { hardState, entries });
-    await this.#log.sync();
+    const written = this.#write(this.#log, { hardState, entries });
+    if (this.#nextLog === undefined) await written;
+    else await Promise.all([written, this.#write(this.#nextLog, { hardState, entries })]);
   }
 
-  /** Takes the place of everything that the snapshot, made by `RaftNode.compact`, stands for. */
+  /**
+   * Takes the place of everything that the snapshot, made by `RaftNode.compact`, stands for. It
+   * begins between two saves and after the compaction before; later saves need not wait for it.
+   */
   async compact(snapshot: Snapshot): Promise<void> {
     assert(snapshot.index > this.#snapshot.index, 'a later snapshot than the stored one');
     this.#snapshot = snapshot;
     const kept = this.#entries.findIndex(({ index }) => index > snapshot.index);
     this.#entries.splice(0, kept < 0 ? this.#entries.length : kept);
-    await this.#beginLog();
+    this.#compaction = this.#beginLog();
+    await this.#compaction;
   }
 
   async close(): Promise<void> {
-    await this.#log.close();
+    await Promise.all([this.#log.close(), this.#nextLog?.close()]);
   }
 
   #note({ hardState, entries }: StoredRecord): void {
     this.#hardState = hardState ?? this.#hardState;
     for (const entry of entries) {
       const at = entry.index - this.#snapshot.index - 1;
-      assert(at >= 0 && at <= this.#entries.length, `entry ${entry.index} follows what is stored`);
-      this.#entries.length = at;
+      if (at < 0 || at > this.#entries.length) assert.fail(`entry ${entry.index} leaves a gap`);
+      if (at < this.#entries.length) this.#entries.length = at;
       this.#entries.push(entry);
     }
   }
 
-  #append(log: Log, { hardState, entries }: StoredRecord): void {
-    if (hardState !== undefined) log.append(encode(recordForm, { hardState, entries: [] }));
+  async #write(log: Log, { hardState, entries }: StoredRecord): Promise<void> {
+    if (hardState !== undefined) log.append(encodeView(recordForm, { hardState, entries: [] }));
     for (const part of inParts(entries, sizeOf, RECORD_BYTES_MAX)) {
-      log.append(encode(recordForm, { hardState: undefined, entries: part }));
+      log.append(encodeView(recordForm, { hardState: undefined, entries: part }));
     }
+    await log.sync();
   }
 
   /** RAFT-STORE-2: until the snapshot's file is replaced, the old log counts. */
   async #beginLog(): Promise<void> {
     const generation = this.#generation + 1;
     const log = await this.#storage.openLog(logName(this.#name, generation));
-    this.#append(log, { hardState: this.#hardState, entries: this.#entries });
-    await log.sync();
+    this.#nextLog = log;
+    await this.#write(log, { hardState: this.#hardState, entries: this.#entries });
     const file = encode(fileForm, { log: generation, snapshot: this.#snapshot });
     await this.#storage.replace(`${this.#name}/snapshot`, file);
-    await this.#log.close();
+    const old = this.#log;
     this.#log = log;
+    this.#nextLog = undefined;
     this.#generation = generation;
+    await old.close();
     await this.#removeOthers();
   }
 

@@ -23,6 +23,7 @@ export class Reads {
 
   /** Those of which no leader has said anything. */
   get unconfirmed(): readonly number[] {
+    if (this.#reads.size === 0) return [];
     return [...this.#reads].flatMap(([read, { index }]) => (index === undefined ? [read] : []));
   }
 

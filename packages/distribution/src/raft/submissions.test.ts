@@ -1,14 +1,17 @@
+import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 import { decode } from './binary.js';
 import { commandForm } from './forms.js';
 import { Submissions } from './submissions.js';
 
 it('a batch holds what is proposed until it is due, up to the size of one command', () => {
-  const submissions = new Submissions({ commandBytesMax: 16, pendingMax: 9, leaseWaitersMax: 1 });
+  const { clock } = virtualTime();
+  const submissions =
+    new Submissions({ clock, commandBytesMax: 16, pendingMax: 9, leaseWaitersMax: 1 });
   submissions.begin({ node: 'a', boot: 1 });
   const results: unknown[] = [];
   const caller = { resolve: (index: number) => results.push(index), reject: results.push };
-  for (let n = 0; n < 5; n += 1) submissions.propose(new Uint8Array(6), 0, caller);
+  for (let n = 0; n < 5; n += 1) submissions.propose(new Uint8Array(6), caller);
   const counts = submissions.due('b').map((bytes) => {
     const command = decode(commandForm, bytes);
     return command.kind === 'commands' ? command.data.count : command.kind;
@@ -16,7 +19,7 @@ it('a batch holds what is proposed until it is due, up to the size of one comman
   expect(counts).toEqual([2, 2, 1]);
   submissions.settleDone(2, 9);
   expect(results).toEqual([8, 9]);
-  submissions.propose(new Uint8Array(6), 0, caller);
+  submissions.propose(new Uint8Array(6), caller);
   expect(submissions.due('b')).toHaveLength(1);
   expect(submissions.due('c')).toHaveLength(3);
 });

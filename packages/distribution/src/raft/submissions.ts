@@ -37,7 +37,8 @@ interface Batch {
   readonly sinceMs: number;
 }
 
-type Limits = Pick<ResolvedRaftOptions, 'commandBytesMax' | 'pendingMax' | 'leaseWaitersMax'>;
+type Options =
+  Pick<ResolvedRaftOptions, 'clock' | 'commandBytesMax' | 'pendingMax' | 'leaseWaitersMax'>;
 
 /** Signs what is asked for between two sessions, until the later has begun. */
 const NOBODY: Session = { node: '', boot: 0 };
@@ -47,7 +48,7 @@ const PATIENCE_TICKS = 40;
 
 /** See the file's header. */
 export class Submissions {
-  readonly #limits: Limits;
+  readonly #options: Options;
   #session: Session | undefined;
   #lastTicket = 0;
   #submissions = new Map<number, Submission>();
@@ -61,8 +62,8 @@ export class Submissions {
   readonly #packer = new ByteWriter();
 
   /** A batch is no larger than one command may be. */
-  constructor(limits: Limits) {
-    this.#limits = limits;
+  constructor(options: Options) {
+    this.#options = options;
   }
 
   /** Whether it has, or waits for, a lease. */
@@ -105,15 +106,15 @@ export class Submissions {
    * proposed until the next `due` or `add` is one entry of the log.
    * @throws DistributionError DISTRIBUTION_COMMAND_TOO_LARGE, DISTRIBUTION_PENDING_FULL
    */
-  propose(data: Uint8Array, sinceMs: number, caller: Caller): void {
-    const { commandBytesMax } = this.#limits;
+  propose(data: Uint8Array, caller: Caller): void {
+    const { commandBytesMax } = this.#options;
     if (data.length > commandBytesMax) {
       throw new DistributionError('DISTRIBUTION_COMMAND_TOO_LARGE',
         `the command has ${data.length} bytes, the limit is ${commandBytesMax}`);
     }
     this.#requireRoom();
     if (this.#packer.length + data.length > commandBytesMax) this.#closeBatch();
-    this.#batch ??= { callers: [], sinceMs };
+    this.#batch ??= { callers: [], sinceMs: this.#options.clock.monotonicMs() };
     this.#batch.callers.push(caller);
     this.#packer.bytes(data);
     this.#calls += 1;
@@ -124,11 +125,11 @@ export class Submissions {
    * renewal.
    * @throws DistributionError DISTRIBUTION_PENDING_FULL
    */
-  add(content: Content, sinceMs: number, caller: Caller): void {
+  add(content: Content, caller: Caller): void {
     if (content.kind !== 'renew') this.#requireRoom();
     this.#closeBatch();
     this.#calls += 1;
-    this.#issue(content, sinceMs, [caller]);
+    this.#issue(content, this.#options.clock.monotonicMs(), [caller]);
   }
 
   /** What is to be passed to this leader now, in order. */
@@ -171,17 +172,15 @@ export class Submissions {
     const { callers } = submission;
     this.#submissions.delete(ticket);
     this.#calls -= callers.length;
-    for (const [at, { resolve, reject }] of callers.entries()) {
-      if (typeof result === 'number') resolve(result - callers.length + 1 + at);
-      else reject(result);
-    }
+    if (typeof result !== 'number') for (const { reject } of callers) reject(result);
+    else callers.forEach(({ resolve }, at) => resolve(result - callers.length + 1 + at));
   }
 
   /** It has taken effect, and its caller gets nothing of it. */
   fail(ticket: number, cause: 'refused' | 'missed'): void {
     this.settle(ticket, cause === 'refused'
       ? new DistributionError('DISTRIBUTION_LEASE_QUEUE_FULL',
-        `${this.#limits.leaseWaitersMax} wait for the lease, the limit is reached`)
+        `${this.#options.leaseWaitersMax} wait for the lease, the limit is reached`)
       : new DistributionError('DISTRIBUTION_OUTCOME_UNKNOWN',
         'the command was committed while this member was cut off: its index is unknown'));
   }
@@ -195,21 +194,23 @@ export class Submissions {
   #closeBatch(): void {
     if (this.#batch === undefined) return;
     const { sinceMs, callers } = this.#batch;
-    const data = { count: callers.length, bytes: this.#packer.take() };
+    const data = { count: callers.length, bytes: this.#packer.view() };
     this.#batch = undefined;
     this.#issue({ kind: 'commands', data }, sinceMs, callers);
+    this.#packer.clear();
   }
 
   #issue(content: Content, sinceMs: number, callers: readonly Caller[]): void {
     this.#lastTicket += 1;
     const ticket = this.#lastTicket;
-    const command = encode(commandForm, { ...(this.#session ?? NOBODY), ticket, ...content });
+    const { node, boot } = this.#session ?? NOBODY;
+    const command = encode(commandForm, { node, boot, ticket, ...content });
     this.#fresh.push(command);
     this.#submissions.set(ticket, { kind: content.kind, command, sinceMs, callers, isDone: false });
   }
 
   #requireRoom(): void {
-    const { pendingMax } = this.#limits;
+    const { pendingMax } = this.#options;
     if (this.#calls < pendingMax) return;
     throw new DistributionError('DISTRIBUTION_PENDING_FULL',
       `${pendingMax} calls of this member wait for the group`);

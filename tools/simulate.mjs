@@ -35,9 +35,11 @@ const { simulateActors } = await import(pathToFileURL(module).href);
 const { seeds, nodes, voters: votersMax, minutes } = options;
 for (let seed = options.seed; seed < options.seed + seeds; seed += 1) {
   const before = process.cpuUsage();
+  const startMs = performance.now();
   const report = await simulateActors({ seed, nodes, votersMax, windows: { minutes } });
   const { violations, trace, counts, virtualMs } = report;
   const { user, system } = process.cpuUsage(before);
+  const wallMs = performance.now() - startMs;
   const cpuMs = (user + system) / 1_000;
   for (const violation of violations) process.stdout.write(`${violation}\n`);
   if (violations.length > 0) {
@@ -47,7 +49,8 @@ for (let seed = options.seed; seed < options.seed + seeds; seed += 1) {
   }
   const all = Object.entries(counts).map(([name, count]) => `${count} ${name}`).join(', ');
   process.stdout.write(
-    `${all}; ${(cpuMs / 1_000).toFixed(1)} s of CPU time for ${Math.round(virtualMs / 1_000)} s, ` +
-      `${Math.round(virtualMs / cpuMs)} times as fast as real time\n` +
+    `${all}; ${Math.round(virtualMs / 1_000)} s in ${(wallMs / 1_000).toFixed(1)} s, ` +
+      `${Math.round(virtualMs / wallMs)} times as fast as real time ` +
+      `(${Math.round(virtualMs / cpuMs)} by the CPU time of all threads)\n` +
       `seed ${seed} trace ${trace} violations ${violations.length}\n`);
 }

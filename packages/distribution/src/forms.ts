@@ -16,16 +16,15 @@ export function isListOf(check: Check, lengthMax: number = Infinity): Check {
 }
 
 export function has(fields: Fields): Check {
+  const checks = Object.entries(fields).map(([name, check]) => ({ name, check }));
   return (value: unknown) => typeof value === 'object' && value !== null &&
-    Object.entries(fields).every(([name, check]) =>
-      check((value as Record<string, unknown>)[name]));
+    checks.every(({ name, check }) => check((value as Record<string, unknown>)[name]));
 }
 
 /** Of each `kind` its fields, beside those that all have. */
 export function isOfKind(kinds: Readonly<Record<string, Fields>>, all: Fields): Check {
-  return (value: unknown) => {
-    if (!has({ ...all, kind: isText })(value)) return false;
-    const { kind } = value as { readonly kind: string };
-    return Object.hasOwn(kinds, kind) && has(kinds[kind] ?? {})(value);
-  };
+  const hasAll = has({ ...all, kind: isText });
+  const checks = new Map(Object.entries(kinds).map(([kind, fields]) => [kind, has(fields)]));
+  return (value: unknown) =>
+    hasAll(value) && checks.get((value as { readonly kind: string }).kind)?.(value) === true;
 }

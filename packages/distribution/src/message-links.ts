@@ -28,15 +28,17 @@ interface Link {
   connection: Connection | undefined;
   /** No attempt is made before. */
   notBeforeMs: number;
+  /** Which use of any link was its last. */
+  use: number;
 }
 
 /** See the file's header. */
 export class MessageLinks<Message> {
   readonly #parts: MessageLinksParts<Message>;
-  /** The one used last comes last. */
   readonly #links = new Map<string, Link>();
   readonly #accepted = new Set<Connection>();
   #listener: Listener | undefined;
+  #uses = 0;
   #isClosed = false;
 
   constructor(parts: MessageLinksParts<Message>) {
@@ -57,15 +59,25 @@ export class MessageLinks<Message> {
   }
 
   send(peer: string, message: Message): void {
+    this.#send(peer, () => this.#parts.encode(message));
+  }
+
+  /** Encodes the message once. */
+  sendAll(peers: readonly string[], message: Message): void {
+    let frame: Uint8Array | undefined;
+    for (const peer of peers) this.#send(peer, () => (frame ??= this.#parts.encode(message)));
+  }
+
+  #send(peer: string, frameOf: () => Uint8Array): void {
     const address = this.#parts.addressOf(peer);
     if (address === undefined || this.#isClosed) return;
     const link = this.#use(peer, address);
     if (link.connection === undefined) {
-      this.#connect(peer, link, message);
+      this.#connect(peer, link, frameOf);
       return;
     }
     try {
-      link.connection.send(this.#parts.encode(message));
+      link.connection.send(frameOf());
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
     }
@@ -81,13 +93,17 @@ export class MessageLinks<Message> {
   /** The link to a peer; another one if it has moved. */
   #use(peer: string, address: string): Link {
     const known = this.#links.get(peer);
-    const isThere = known?.address === address;
-    if (!isThere) known?.connection?.close();
-    const link = isThere ? known : { address, connection: undefined, notBeforeMs: 0 };
-    this.#links.delete(peer);
+    this.#uses += 1;
+    if (known?.address === address) {
+      known.use = this.#uses;
+      return known;
+    }
+    known?.connection?.close();
+    const link = { address, connection: undefined, notBeforeMs: 0, use: this.#uses };
     this.#links.set(peer, link);
     if (this.#links.size > LINKS_MAX) {
-      const [[oldest, { connection }]] = this.#links as Iterable<[string, Link]>; // there are some
+      const [oldest, { connection }] =
+        [...this.#links].reduce((a, b) => (a[1].use < b[1].use ? a : b));
       this.#links.delete(oldest);
       connection?.close();
     }
@@ -95,7 +111,7 @@ export class MessageLinks<Message> {
   }
 
   /** Sends `first` once there is a connection. */
-  #connect(peer: string, link: Link, first: Message): void {
+  #connect(peer: string, link: Link, first: () => Uint8Array): void {
     const { transport, clock, failed } = this.#parts;
     if (clock.monotonicMs() < link.notBeforeMs) return;
     link.notBeforeMs = Infinity;
@@ -107,7 +123,7 @@ export class MessageLinks<Message> {
       (connection) => {
         link.connection = connection;
         if (this.#isClosed || this.#links.get(peer) !== link) connection.close();
-        else this.send(peer, first);
+        else this.#send(peer, first);
       },
       (error: unknown) => {
         forget();

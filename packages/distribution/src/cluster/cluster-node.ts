@@ -41,6 +41,7 @@ export interface ClusterNodeParts {
   readonly shared: Consensus;
   readonly seedList: SeedList;
   readonly send: (address: string, message: ClusterMessage) => void;
+  readonly sendAll: (addresses: readonly string[], message: ClusterMessage) => void;
   /** Ends what this node was made with. */
   readonly close: () => Promise<void>;
 }
@@ -91,7 +92,7 @@ export class ClusterNode implements Cluster {
       board: this.#board,
       others: () => this.#others(),
       sentMax: () => retransmitLimit(options.timings.retransmitFactor, swim.activeCount),
-      spread: (address, reports) => send(address, { kind: 'loads', cluster, reports }),
+      spread: (to, reports) => parts.sendAll(to, { kind: 'loads', cluster, reports }),
     });
     this.#check = new RegistryCheck({
       ...options, cluster, consensus, log, send,

@@ -142,6 +142,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     cluster: disk.record.clusterId,
     start: disk.start,
     port, swim, consensus, shared, seedList, send,
+    sendAll: (peers, message) => links.sendAll(peers, message),
     close: () => ends.run(),
   });
   receiver = node;

@@ -11,10 +11,8 @@ export class ConsensusFacade implements Consensus {
   /** Rejects each call that waits. */
   readonly #waiting = new Set<(error: DistributionError) => void>();
   #stopped: DistributionError | undefined;
-  #onStop: () => void = () => undefined;
-  readonly #stop = new Promise<void>((resolve) => {
-    this.#onStop = resolve;
-  });
+  /** Resumes each reader that waits for a command. */
+  readonly #readers = new Set<() => void>();
 
   constructor(inner: Consensus) {
     this.name = inner.name;
@@ -38,7 +36,7 @@ export class ConsensusFacade implements Consensus {
     const commands = this.#inner.committed(from)[Symbol.asyncIterator]();
     for (let at = from; ; at += 1) {
       const next = commands.next();
-      await Promise.race([next, this.#stop]);
+      await this.#settledOrStopped(next);
       if (this.#stopped !== undefined && at > this.#inner.status().committedIndex) return;
       const { done, value } = await next;
       if (done === true) return;
@@ -66,13 +64,26 @@ export class ConsensusFacade implements Consensus {
   async stop(): Promise<void> {
     this.#stopped ??= new DistributionError('DISTRIBUTION_STOPPED', 'the consensus was stopped');
     this.endCalls(this.#stopped);
-    this.#onStop();
+    for (const resume of this.#readers) resume();
   }
 
   /** Rejects the calls that wait now. */
   endCalls(error: DistributionError): void {
     for (const reject of this.#waiting) reject(error);
     this.#waiting.clear();
+  }
+
+  /** Not a race with a promise of the stop, which would keep every command until then. */
+  #settledOrStopped(next: Promise<unknown>): Promise<void> {
+    return new Promise((resolve) => {
+      const resume = (): void => {
+        this.#readers.delete(resume);
+        resolve();
+      };
+      next.then(resume, resume);
+      if (this.#stopped === undefined) this.#readers.add(resume);
+      else resolve();
+    });
   }
 
   /** @param giveBack takes what comes when nobody waits for it any more */

@@ -18,7 +18,7 @@ export interface LoadReporterParts {
   readonly others: () => readonly { readonly address: string }[];
   /** How often one report is passed on. */
   readonly sentMax: () => number;
-  readonly spread: (address: string, reports: readonly LoadReport[]) => void;
+  readonly spread: (addresses: readonly string[], reports: readonly LoadReport[]) => void;
 }
 
 /** Measures this node, puts it on the board, and tells others what the board has. */
@@ -49,10 +49,8 @@ export class LoadReporter {
     const reports = others.length === 0 ? [] : board.take(sentMax(), nowMs);
     if (reports.length === 0) return;
     const first = random.below(others.length);
-    for (let at = 0; at < Math.min(timings.gossipFanout, others.length); at += 1) {
-      const { address } = others[(first + at) % others.length] as { readonly address: string };
-      spread(address, reports);
-    }
+    const chosen = others.slice(first).concat(others.slice(0, first));
+    spread(chosen.slice(0, timings.gossipFanout).map(({ address }) => address), reports);
   }
 
   async #report(): Promise<void> {

@@ -100,7 +100,7 @@ export type ClusterMessage =
 const isTextUpTo = (lengthMax: number): Check => (value) =>
   typeof value === 'string' && value.length <= lengthMax;
 const isNamed = (lengthMax: number): Check => (value) =>
-  value !== '' && isTextUpTo(lengthMax)(value);
+  typeof value === 'string' && value !== '' && value.length <= lengthMax;
 const isPair = (first: Check, second: Check): Check => (value) =>
   Array.isArray(value) && value.length === 2 && first(value[0]) && second(value[1]);
 const isAbsentOr = (check: Check): Check => (value) => value === undefined || check(value);

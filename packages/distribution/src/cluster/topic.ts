@@ -22,9 +22,9 @@ export function tagged(name: string, command: Uint8Array): Uint8Array {
 /** The command of the topic, or undefined if it is another's. */
 export function untagged(name: string, command: Uint8Array): Uint8Array | undefined {
   const end = 2 + name.length;
-  const isOwn = command[0] === MARK && command[1] === name.length && command.length >= end &&
-    Buffer.from(command.subarray(2, end)).toString('latin1') === name;
-  return isOwn ? command.slice(end) : undefined;
+  if (command[0] !== MARK || command[1] !== name.length) return undefined;
+  for (let at = 2; at < end; at += 1) if (command[at] !== name.charCodeAt(at - 2)) return undefined;
+  return command.slice(end);
 }
 
 class Topic extends ConsensusFacade {

@@ -8,8 +8,6 @@ import { isUtf8 } from 'node:buffer';
 import { RuntimeError } from '../errors.js';
 import { BUFFERS, EXTENSION, PROTOTYPE_KEYS, TAG, TYPED_ARRAYS } from './format.js';
 
-const LATIN1 = new TextDecoder('latin1');
-const KEY_LENGTHS: ReadonlySet<number> = new Set(PROTOTYPE_KEYS.map((key) => key.length));
 /** Bytes after the token of 0xca to 0xd3: f32, f64, u8 to u64, i8 to i64. */
 const NUMBER_BYTES: readonly number[] = Object.freeze([4, 8, 1, 2, 4, 8, 1, 2, 4, 8]);
 
@@ -143,9 +141,18 @@ export class WireCheck {
     else if (token >= 0xd9 && token <= 0xdb) length = this.#length(1 << (token - 0xd9));
     else throw malformed(at, 'a key is not text');
     const from = this.#text(length);
-    if (!KEY_LENGTHS.has(length)) return;
-    const key = LATIN1.decode(this.#bytes.subarray(from, from + length));
-    if (PROTOTYPE_KEYS.includes(key)) throw malformed(at, `the key ${key} is refused`);
+    for (const key of PROTOTYPE_KEYS) {
+      if (key.length === length && this.#spells(key, from)) {
+        throw malformed(at, `the key ${key} is refused`);
+      }
+    }
+  }
+
+  #spells(ascii: string, from: number): boolean {
+    for (let at = 0; at < ascii.length; at += 1) {
+      if (this.#bytes[from + at] !== ascii.charCodeAt(at)) return false;
+    }
+    return true;
   }
 
   /** An extension of one byte: undefined, an invalid date, or a tag before [code, payload]. */

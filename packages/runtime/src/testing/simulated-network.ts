@@ -44,6 +44,10 @@ class SimulatedEnd implements Connection {
   handler: ConnectionHandler | undefined;
   peer: SimulatedEnd = this;
   bufferedBytes = 0;
+  /** What it has on its way, which nothing later overtakes. */
+  readonly way: (() => void)[] = [];
+  /** A frame of it met a cut: what follows does not arrive, even if the cut is healed. */
+  isLost = false;
   #isClosing = false;
   #isOver = false;
   #onOver: () => void;
@@ -66,7 +70,10 @@ class SimulatedEnd implements Connection {
     if (this.#isClosing || this.#isOver) throw connectionClosed(this.remote);
     requireRoom(frame, this.bufferedBytes, this.limits);
     this.bufferedBytes += frame.length;
-    const copy = new Uint8Array(frame);
+    // From Node's pool: a buffer of its own costs more than all else that is done with a frame.
+    const { buffer, byteOffset } = Buffer.allocUnsafe(frame.length);
+    const copy = new Uint8Array(buffer, byteOffset, frame.length);
+    copy.set(frame);
     this.#network.carry(this, () => {
       this.bufferedBytes -= copy.length;
       this.peer.take(copy);
@@ -115,10 +122,6 @@ export class SimulatedNetwork {
   readonly #cut = new Set<string>();
   readonly #crashes = new Map<string, number>();
   #ends: SimulatedEnd[] = [];
-  /** Ends whose frame met a cut: what follows it does not arrive, even if the cut is healed. */
-  readonly #lost = new WeakSet<SimulatedEnd>();
-  /** What one end has on its way, which nothing later overtakes. */
-  readonly #ways = new WeakMap<SimulatedEnd, (() => void)[]>();
 
   constructor(options: SimulatedNetworkOptions) {
     this.#timers = options.timers;
@@ -165,15 +168,13 @@ export class SimulatedNetwork {
 
   /** Lets something of an end's arrive at its peer, after all that it has sent before. */
   carry(end: SimulatedEnd, arrive: () => void): void {
-    const way = this.#ways.get(end) ?? [];
-    this.#ways.set(end, way);
-    way.push(arrive);
+    end.way.push(arrive);
     this.#timers.after(this.#random.below(this.#delayMsMax + 1), () => {
-      const next = way.shift();
-      if (this.#lost.has(end)) return;
+      const next = end.way.shift();
+      if (end.isLost) return;
       if (!this.#isCut(end.host, end.peer.host)) next?.();
       else {
-        this.#lost.add(end);
+        end.isLost = true;
         this.#lose(end);
         this.#lose(end.peer);
       }

@@ -1,4 +1,6 @@
+export { bytePool, type BytePool } from './byte-pool.js';
 export { nodeClock } from './clock.js';
+export { nodeCpuYield } from './cpu-yield.js';
 export { msgpackCodec } from './codec/msgpack.js';
 export { codecDefaults, resolveCodecOptions } from './codec/options.js';
 export type { CodecOptions } from './codec/options.js';

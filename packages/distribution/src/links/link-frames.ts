@@ -7,7 +7,7 @@
  * attachment of a frame, which is in the head. Numbers are little-endian; that of a batch is a
  * float, exact to 2^53.
  */
-import { msgpackCodec, RuntimeError } from '@ganglion/runtime';
+import { bytePool, msgpackCodec, RuntimeError } from '@ganglion/runtime';
 
 /** The receiving node gives a session its id, unlike that of any other session that it had. */
 export interface SessionId {
@@ -69,6 +69,7 @@ const KIND = Object.freeze({ batch: 1, large: 2, attached: 3 });
 const NUMBER_AT = 1;
 const HEAD_BYTES = 9;
 const LENGTH_BYTES = 4;
+const pool = bytePool(BATCH_BYTES_MAX);
 
 /** Bytes of a batch on its way. */
 export function batchBytes(bytes: number, count: number): number {
@@ -80,7 +81,7 @@ function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
 }
 
 function begin(kind: number, number: number, length: number): [Uint8Array, DataView] {
-  const frame = new Uint8Array(length);
+  const frame = pool.zeros(length);
   const view = viewOf(frame);
   view.setUint8(0, kind);
   view.setFloat64(NUMBER_AT, number, true);
@@ -139,7 +140,7 @@ export function decodeBatch(whole: Uint8Array): ReceivedBatch | undefined {
 
 /** Says that every batch up to this number arrived. */
 export function encodeAcknowledgement(number: number): Uint8Array {
-  const frame = new Uint8Array(Float64Array.BYTES_PER_ELEMENT);
+  const frame = pool.zeros(Float64Array.BYTES_PER_ELEMENT);
   viewOf(frame).setFloat64(0, number, true);
   return frame;
 }

@@ -97,7 +97,7 @@ class NodeLinks implements Links {
     link.isDue = true;
     if (this.#due.push(link) > 1) return;
     // A tick that a promise reaction asks for comes when no other reaction is left.
-    queueMicrotask(() => process.nextTick(() => this.#write()));
+    void Promise.resolve().then(() => process.nextTick(() => this.#write()));
   }
 
   bufferedBytes(to: string): number {

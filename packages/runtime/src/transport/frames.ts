@@ -7,6 +7,8 @@
 
 import assert from 'node:assert/strict';
 
+import { bytePool } from '../byte-pool.js';
+
 /** Marks in place of a length. */
 export const MARK: { readonly closed: number; readonly refused: number } = Object.freeze({
   closed: 0xffff_ffff, refused: 0xffff_fffe,
@@ -18,6 +20,8 @@ const COPIED_BYTES_MAX = 8_192;
 const BATCH_BYTES = 65_536;
 /** A large frame is given out in pieces, so that one can see a slow peer take them. */
 const PIECE_BYTES_MAX = 1_048_576;
+/** Small frames that have come share so much memory. */
+const SLAB_BYTES = 4_096;
 
 /** Frames that wait for the socket, as pieces to write. */
 export class FrameWriter {
@@ -32,6 +36,11 @@ export class FrameWriter {
   /** Of all that was added and not taken. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** True if one `take` gives all. */
+  get isOnePiece(): boolean {
+    return this.#pieces.length === 0;
   }
 
   add(frame: Uint8Array): void {
@@ -102,7 +111,9 @@ export interface FrameEvents {
 export class FrameReader {
   readonly #frameBytesMax: number;
   readonly #events: FrameEvents;
-  readonly #header = new Uint8Array(HEADER_BYTES);
+  readonly #pool = bytePool(SLAB_BYTES);
+  /** The length, as far as its bytes have come. */
+  #header = 0;
   #headerFilled = 0;
   #frame: Uint8Array | undefined;
   #frameFilled = 0;
@@ -145,11 +156,11 @@ export class FrameReader {
   #readHeader(chunk: Uint8Array, from: number): number {
     let at = from;
     while (this.#headerFilled < HEADER_BYTES && at < chunk.length) {
-      this.#header[this.#headerFilled++] = chunk[at++] as number; // inside the chunk
+      this.#header = (this.#header >>> 8) | ((chunk[at++] as number) << 24); // inside the chunk
+      this.#headerFilled += 1;
     }
     if (this.#headerFilled < HEADER_BYTES) return at - from;
-    const [a, b, c, d] = this.#header as unknown as [number, number, number, number]; // 4 bytes
-    const length = (a | (b << 8) | (c << 16) | (d << 24)) >>> 0;
+    const length = this.#header >>> 0;
     if (length > this.#frameBytesMax) {
       this.#end(length);
       return at - from;
@@ -163,7 +174,7 @@ export class FrameReader {
       return at - from;
     }
     this.#headerFilled = 0;
-    this.#events.onFrame(new Uint8Array(chunk.subarray(at, end)));
+    this.#events.onFrame(this.#pool.copyOf(chunk.subarray(at, end)));
     return end - from;
   }
 

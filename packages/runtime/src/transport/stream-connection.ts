@@ -98,7 +98,7 @@ export class StreamConnection implements Connection {
 
   #flush(): void {
     const socket = this.#socket;
-    socket.cork();
+    if (!this.#writer.isOnePiece) socket.cork();
     while (this.#writer.bytes > 0 && socket.writableLength < SOCKET_BYTES) {
       socket.write(this.#writer.take());
     }

@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { bytePool } from './byte-pool.js';
+
+const { zeros, copyOf } = bytePool(8_192);
+
+test('pooled bytes are zeroed and given once, across slabs', () => {
+  const all = Array.from({ length: 250 }, (_, n) => {
+    const bytes = zeros(5 * n);
+    expect([bytes.length, bytes.some(Boolean)]).toEqual([5 * n, false]);
+    return bytes.fill(n);
+  });
+  expect(all.filter((bytes, n) => bytes.some((byte) => byte !== n))).toEqual([]);
+});
+
+test.each([3, 2_000])('a copy of %i bytes does not change with its source', (length) => {
+  const source = new Uint8Array(length).fill(7);
+  const copy = copyOf(source);
+  source.fill(0);
+  expect(copy).toEqual(new Uint8Array(length).fill(7));
+});

@@ -1,0 +1,25 @@
+/** The operating system's `sched_yield`, which Node has in one place: its WASI (decision 0018). */
+import { createRequire } from 'node:module';
+import type { WASI } from 'node:wasi';
+
+declare const WebAssembly: { readonly Memory: new (pages: { initial: number }) => object };
+
+/**
+ * A function that lets threads that wait for the caller's CPU run first, and returns at once if
+ * none does. Undefined where this Node has no WASI or does not permit it.
+ */
+export function nodeCpuYield(): (() => void) | undefined {
+  const { emitWarning } = process;
+  // Node would tell the user that WASI is experimental, once for each thread.
+  process.emitWarning = () => undefined;
+  try {
+    const loaded = createRequire(import.meta.url)('node:wasi') as { WASI: typeof WASI };
+    const wasi = new loaded.WASI({ version: 'preview1' });
+    wasi.initialize({ exports: { memory: new WebAssembly.Memory({ initial: 0 }) } });
+    return wasi.wasiImport['sched_yield'] as () => void;
+  } catch {
+    return undefined;
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+}

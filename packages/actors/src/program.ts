@@ -3,7 +3,7 @@ import type { AnyBehaviour, BehaviourCode } from './contract/behaviour.js';
 import { ActorsError } from './errors.js';
 import type { DropCounts } from './drop-counts.js';
 import {
-  askClass, fieldsOpener, fieldsTeller, referenceTeller, tellClass,
+  askClass, fieldsChecker, fieldsOpener, fieldsTeller, referenceTeller, tellClass,
 } from './generated/senders.js';
 import type { Opener, SendScope, TargetObject, Teller } from './generated/senders.js';
 import { stateWriter } from './generated/states.js';
@@ -32,6 +32,8 @@ export interface CompiledMessage {
   readonly index: number;
   readonly open: Opener;
   readonly tell: Teller;
+  /** @throws ActorsError ACTORS_FIELD_INVALID where `tell` would */
+  readonly checkFields: (payload: unknown) => void;
   /** Names of its fields; undefined for a value. */
   readonly fields: readonly string[] | undefined;
   /** True if the message carries nothing. */
@@ -112,10 +114,8 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
         };
     const bare = !isValue(request) && Object.keys(request).length === 0;
     const message: CompiledMessage = {
-      name,
-      index,
-      open,
-      tell,
+      name, index, open, tell,
+      checkFields: fieldsChecker(scope, layout, owner),
       fields: isValue(request) ? undefined : layout.fields.map((field) => field.name),
       bare,
       result: isReply(kind) ? kind.result : undefined,

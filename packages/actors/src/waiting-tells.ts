@@ -29,6 +29,7 @@ import { writeEncoded } from './value-message.js';
 /** Defaults of `ref.tellWait`. */
 export const tellWaitDefaults: Required<TellWaitOptions> = Object.freeze({ timeoutMs: 5_000 });
 
+const SENT = Promise.resolve();
 const PAUSE_MIN_MS = 1;
 const PAUSE_MAX_MS = 16;
 const { plain, word } = ActorBlock;
@@ -87,11 +88,12 @@ export class WaitingTells {
   /** The object behind `ref.tellWait`. @throws what `ref.tell` throws */
   target(low: number, high: number, behaviour: number): object {
     this.#thread.tellTarget(low, high, behaviour);
+    const to = { low, high };
     const methods = (this.#thread.programs[behaviour]?.messages ?? []).map((message) => {
       const method: Target[string] = (first, second) =>
         message.bare
-          ? this.#tell({ low, high }, message, undefined, first)
-          : this.#tell({ low, high }, message, first, second);
+          ? this.#tell(to, message, undefined, first)
+          : this.#tell(to, message, first, second);
       return [message.name, method] as const;
     });
     return Object.fromEntries(methods) satisfies Target;
@@ -148,22 +150,31 @@ export class WaitingTells {
     this.#size = 0;
   }
 
-  async #tell(
+  /** Not `async`: a tell that has room makes no promise. */
+  #tell(to: Receiver, message: CompiledMessage, payload: unknown, options: unknown): Promise<void> {
+    try {
+      if (this.#stopped !== undefined) throw this.#stopped();
+      const { timeoutMs } = resolveTellWaitOptions(options as TellWaitOptions | undefined);
+      const isFirst = this.#lines.size === 0 || !this.#lines.has(keyOf(to));
+      if (isFirst && this.#mayFit(to) && hasRoom(() => message.tell(to.low, to.high, payload)))
+        return SENT;
+      return this.#wait(to, message, payload, timeoutMs);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  #wait(
     to: Receiver,
     message: CompiledMessage,
     payload: unknown,
-    options: unknown,
+    timeoutMs: number,
   ): Promise<void> {
-    if (this.#stopped !== undefined) throw this.#stopped();
-    const { timeoutMs } = resolveTellWaitOptions(options as TellWaitOptions | undefined);
-    const line = this.#lines.size === 0 ? undefined : this.#lines.get(keyOf(to));
-    // Also with a full mailbox, which tells of wrong fields at once; `#prepare` tells of values.
-    const isTried = line === undefined && (message.fields !== undefined || this.#mayFit(to));
-    if (isTried && hasRoom(() => message.tell(to.low, to.high, payload))) return;
+    const line = this.#lines.get(keyOf(to));
     if (this.#size === MAX_PENDING_ASKS) {
       throw new ActorsError('ACTORS_ASK_LIMIT', `${MAX_PENDING_ASKS} tells of this thread wait`);
     }
-    await new Promise<void>((resolve, reject) => {
+    return new Promise<void>((resolve, reject) => {
       const { clock, mail } = this.#thread;
       const waiter: Waiter = {
         message,
@@ -176,8 +187,9 @@ export class WaitingTells {
         reject,
       };
       this.#size += 1;
+      const { low, high } = to;
       if (line === undefined)
-        this.#lines.set(keyOf(to), { ...to, call: 0, waiters: new Set([waiter]) });
+        this.#lines.set(keyOf(to), { low, high, call: 0, waiters: new Set([waiter]) });
       else line.waiters.add(waiter);
       this.#earliestMs = Math.min(this.#earliestMs, waiter.deadlineMs);
       this.#pauseMs = PAUSE_MIN_MS;
@@ -191,6 +203,7 @@ export class WaitingTells {
     const { fields, index, tell } = message;
     const thread = this.#thread;
     if (fields !== undefined) {
+      message.checkFields(payload);
       const given = payload as Readonly<Record<string, unknown>> | undefined;
       const copy = given && Object.fromEntries(fields.map((name) => [name, given[name]]));
       return () => tell(low, high, copy);
@@ -237,6 +250,8 @@ export class WaitingTells {
     const block = this.#thread.blockOf(low);
     if (words[block + word.idLow] !== low || words[block + word.idHigh] !== high) return true;
     const remoteHalf = memory.mailboxCapacity - mail.localHalf;
+    // Room that is gone is found out by the send; only a no must not be stale (WAITING-2).
+    if (words[block + word.remoteDebt] < remoteHalf) return true;
     if (Atomics.load(words, block + word.remoteDebt) < remoteHalf) return true;
     const isLocal = Atomics.load(words, block + word.owner) === this.#thread.index;
     return isLocal && words[block + plain.localDebt] < mail.localHalf;

@@ -120,6 +120,21 @@ function describe(given: unknown): string {
   return typeof given === 'object' ? 'an object' : `${typeof given} ${String(given)}`;
 }
 
+/** Checks the fields of a message and sends nothing; compiled at its first call. */
+export function fieldsChecker(
+  scope: SendScope,
+  layout: FieldsLayout,
+  owner: string,
+): (payload: unknown) => void {
+  let check: ((payload: unknown) => void) | undefined;
+  return (payload) => {
+    check ??= compileIn<(payload: unknown) => void>(
+      scope, checkNames(scope, layout, owner), `return function (fields) { ${readsOf(layout)} };`,
+    );
+    check(payload);
+  };
+}
+
 /** The opener of a message with fields. @param owner names the message in errors */
 export function fieldsOpener(
   scope: OpenScope,

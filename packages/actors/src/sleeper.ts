@@ -50,9 +50,14 @@ export class Sleeper {
     );
   }
 
+  /** SLEEPER-1, also for who polls instead of sleeping. */
+  trim(): void {
+    this.#heap.trim();
+  }
+
   /** Sleeps until woken, unless `hasWork` or `busy` says that there is something to do. */
   async sleep(busy: () => boolean): Promise<void> {
-    this.#heap.trim();
+    this.trim();
     Atomics.store(this.#words, this.#word, 1);
     if (this.hasWork || busy()) {
       Atomics.store(this.#words, this.#word, 0);

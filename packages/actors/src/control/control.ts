@@ -2,13 +2,13 @@
  * The control thread (ACTORS-T1): watches the workers (workers.ts has their threads), interprets
  * supervisors, passes events to the main thread. It runs no user code.
  */
-import { setImmediate } from 'node:timers';
 import type { Clock, Random, Threads, Timers } from '@ganglion/runtime/contract';
 import { generationOfId, indexOfId } from '../actor-id.js';
 import { textOf } from '../errors.js';
 import { ActorBlock, SystemBlock, ThreadBlock } from '../layouts.js';
 import { freshSignals } from '../notices.js';
 import { CONTROL_THREAD, FIRST_WORKER_THREAD, Phase, reasonOf, Report, Signal } from '../phases.js';
+import type { Poller } from '../poller.js';
 import type {
   ControlData,
   FromControl,
@@ -28,6 +28,7 @@ import { ActorThread } from '../thread.js';
 import { TurnTimes } from '../turn-times.js';
 import { workerThread } from '../worker-threads.js';
 import type { ActorNode } from './actor-node.js';
+import { runLoop } from './loop.js';
 import type { Ending, SupervisedActors } from './supervision.js';
 import { TreeRequests } from './tree-requests.js';
 import { Watchdog } from './watchdog.js';
@@ -50,6 +51,7 @@ export interface ControlParts {
   readonly post: (message: FromControl) => void;
   /** The system's place in a cluster, if it has one. */
   readonly place?: Pick<ExchangeParts, 'seat' | 'root'> | undefined;
+  readonly poller?: Poller | undefined;
 }
 
 /** See the file's header. */
@@ -131,14 +133,14 @@ export class Control implements SupervisedActors {
   /** Starts the workers and runs until `stop` has completed. */
   async run(): Promise<void> {
     this.#workers.start();
-    while (this.#running) {
-      this.step();
-      // Links live in libuv, which busy workers would keep from its turn.
-      if (this.#exchange !== undefined) await immediate();
-      await this.#sleeper.sleep(
-        () => !this.#running || this.#reportsWait() || this.isBusy,
-      );
-    }
+    await runLoop({
+      sleeper: this.#sleeper,
+      poller: this.#parts.poller,
+      hasLinks: this.#exchange !== undefined,
+      step: () => this.step(),
+      isRunning: () => this.#running,
+      isDue: () => !this.#running || this.#reportsWait() || this.isBusy,
+    });
   }
 
   /** True while something waits that no other thread will announce. */
@@ -261,6 +263,7 @@ export class Control implements SupervisedActors {
       },
       plant: (name, plan, epoch, onEnd) => this.#requests.plant(this, name, plan, epoch, onEnd),
       wake: () => thread.mail.notices.wake(CONTROL_THREAD),
+      poller: this.#parts.poller,
       doze: () => this.#sleeper.doze(),
     });
   }
@@ -371,8 +374,4 @@ export class Control implements SupervisedActors {
     this.#thread.mail.notices.wake(CONTROL_THREAD);
     this.#parts.post({ kind: 'stopped' });
   }
-}
-
-function immediate(): Promise<void> {
-  return new Promise((resolve) => void setImmediate(resolve));
 }

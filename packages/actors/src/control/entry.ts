@@ -1,9 +1,12 @@
 /** The control thread's module: wires the thread and runs it. */
-import { nodeClock, nodeThreads, nodeTimers, ownThread, seededRandom } from '@ganglion/runtime';
+import {
+  nodeClock, nodeCpuYield, nodeThreads, nodeTimers, ownThread, seededRandom,
+} from '@ganglion/runtime';
 import { clusters } from '../cluster.js';
 import { textOf } from '../errors.js';
 import { SystemMemory } from '../memory.js';
 import { CONTROL_THREAD } from '../phases.js';
+import { Poller } from '../poller.js';
 import type { ControlData, FromControl, ToControl } from '../protocol.js';
 import { RunQueue } from '../run-queue.js';
 import { ActorThread } from '../thread.js';
@@ -41,7 +44,10 @@ try {
     runQueue: place && new RunQueue(memory.blockCount),
   });
   const workerEntry = new URL(import.meta.resolve('#worker'));
-  const control = new Control({ data, thread, threads: nodeThreads(), workerEntry, post, place });
+  const yieldCpu = place && nodeCpuYield();
+  const poller = yieldCpu && new Poller(clock, yieldCpu);
+  const threads = nodeThreads();
+  const control = new Control({ data, thread, threads, workerEntry, post, place, poller });
   const ignore = own.onMessage((message) => control.receive(message as ToControl));
   await control.run();
   ignore();

@@ -204,6 +204,11 @@ export interface Carried extends Pick<MessageShape, 'isValue' | 'refs'> {
   readonly holdsRefs?: boolean;
 }
 
+/** True for fields that cross as they are. */
+export function isPlain({ isValue, refs }: Carried): boolean {
+  return !isValue && refs.length === 0;
+}
+
 /** What an answer carries; bit 0 of its word says that it is a failure's text. */
 export function answerOf(result: ResultShape | undefined, detail: number): Carried {
   if ((detail & 1) !== 0) return NO_REFS;

@@ -1,5 +1,6 @@
 import type { ClusterSeat, Neighbour } from '../contract/cluster.js';
 import type { SystemEvent } from '../contract/system.js';
+import type { Poller } from '../poller.js';
 import type { ActorThread } from '../thread.js';
 import type { Placement } from '../worker-threads.js';
 import type { Attachments } from './attachments.js';
@@ -25,6 +26,7 @@ export interface ExchangeParts {
   readonly plant: PlantTree;
   /** Lets the control thread look again. */
   readonly wake: () => void;
+  readonly poller: Poller | undefined;
   /** Lets other threads have the CPU for a moment. */
   readonly doze: () => void;
 }

@@ -38,6 +38,7 @@ import type { ActorRequest } from './request.js';
 import { Requests } from './requests.js';
 import { keyOf } from './shard-routes.js';
 import { Shapes } from './shapes.js';
+import { Stalls } from './stalls.js';
 import { StandIns } from './stand-ins.js';
 import { exitOf, missing } from './told-exit.js';
 import type { ToldExit } from './told-exit.js';
@@ -45,8 +46,6 @@ import { Watches } from './watches.js';
 
 const { word, plain } = ActorBlock;
 const NOBODY: IdWords = Object.freeze({ low: 0, high: 0 });
-/** Looks for room in mailboxes that follow each other at once, before they take their time. */
-const STALLS_MAX = 50;
 
 /** See the file's header. */
 export class Exchange {
@@ -67,8 +66,7 @@ export class Exchange {
   /** What is asked of nodes that are not known yet. */
   readonly #unmet = new Map<StandIn, ActorRequest>();
   readonly #looks: Looks;
-  /** Looks in a row that found no room for messages of other nodes. */
-  #stalls = 0;
+  readonly #stalls: Stalls;
 
   constructor(parts: ExchangeParts) {
     const { thread, seat, root, blocks } = parts;
@@ -76,6 +74,7 @@ export class Exchange {
     this.#thread = thread;
     this.#peers = new Peers(seat, parts.wake);
     this.#looks = new Looks(thread.timers, parts.wake);
+    this.#stalls = new Stalls(parts);
     this.#standIns = new StandIns(thread);
     this.#border = new Border({
       thread,
@@ -134,13 +133,8 @@ export class Exchange {
       this.#incoming.answer(slot);
       slot = next;
     }
-    if (this.#incoming.waits) {
-      mail.notices.wakeOnce(() => {
-        this.#stalls = this.#incoming.retry() ? 0 : this.#stalls + 1;
-      });
-      // The worker whose mailbox is full may need this CPU.
-      if (this.#stalls > 0) this.#parts.doze();
-    }
+    if (!this.#incoming.waits || this.#incoming.retry()) this.#stalls.end();
+    else this.#stalls.wait();
     for (let index = mail.notices.takeReady(); index !== 0;) {
       const next = mail.notices.nextReady(index);
       mail.notices.clearReady(this.#thread.blockOf(index));
@@ -162,7 +156,7 @@ export class Exchange {
   get isBusy(): boolean {
     const { isLooped } = this.#peers;
     if (isLooped || this.#looks.isDue || this.#thread.mail.runQueue.size > 0) return true;
-    return (this.#incoming.waits && this.#stalls < STALLS_MAX) || this.#outgoing.isDue;
+    return (this.#incoming.waits && this.#stalls.isShort) || this.#outgoing.isDue;
   }
 
   /** A supervisor here starts an actor no more. */
@@ -306,6 +300,7 @@ export class Exchange {
     });
     this.#attachments.free(parcel.attachment);
     this.#peers.flush();
+    this.#parts.poller?.found();
     if (this.isBusy || this.#waits) this.#parts.wake();
   }
 

@@ -83,7 +83,10 @@ export function isRequest({ kind }: Frame): boolean {
 }
 
 const NOTHING = new Uint8Array(0);
-const HEAD_BYTES = 9 * 4;
+/** Of a frame before its payload. */
+export const HEAD_BYTES: number = 9 * 4;
+/** A loop copies so many bytes in the time that it takes to make an array for `set`. */
+const LOOPED_BYTES_MAX = 64;
 
 /** Bytes of a frame with these fields. */
 export function frameBytes({ payload = NOTHING, rest = NOTHING }: Partial<Frame>): number {
@@ -106,8 +109,34 @@ export function writeFrame(view: DataView, at: number, kind: number, given: Part
   copy(rest, view, at + HEAD_BYTES + payload.length);
 }
 
-function copy(source: Uint8Array, { buffer, byteOffset }: DataView, at: number): void {
-  if (source.length > 0) new Uint8Array(buffer, byteOffset + at, source.length).set(source);
+/** A tell that names no sender and whose fields hold no references, where they are in its slot. */
+export interface PlainTell extends Pick<Frame, 'low' | 'high' | 'detail'> {
+  readonly words: Int32Array;
+  readonly word: number;
+  /** A multiple of 4. */
+  readonly bytes: number;
+}
+
+/** What `writeFrame` writes for it, without an array for its payload. */
+export function writePlainTell(view: DataView, at: number, tell: PlainTell): void {
+  const { words, word, bytes } = tell;
+  view.setInt32(at, FrameKind.tell, true);
+  view.setInt32(at + 4, tell.low, true);
+  view.setInt32(at + 8, tell.high, true);
+  view.setInt32(at + 12, 0, true);
+  view.setInt32(at + 16, tell.detail, true);
+  view.setInt32(at + 20, 0, true);
+  view.setInt32(at + 24, 0, true);
+  view.setInt32(at + 28, bytes, true);
+  view.setInt32(at + 32, 0, true);
+  for (let n = 0; n < bytes >> 2; n++)
+    view.setInt32(at + HEAD_BYTES + 4 * n, words[word + n], true);
+}
+
+function copy(source: Uint8Array, view: DataView, at: number): void {
+  const { length } = source;
+  if (length > LOOPED_BYTES_MAX) new Uint8Array(view.buffer, view.byteOffset + at).set(source);
+  else for (let n = 0; n < length; n++) view.setUint8(at + n, source[n]);
 }
 
 /** The bytes of a frame that travels alone. */
@@ -138,17 +167,34 @@ export class FrameReader implements Frame {
   /** The payload, if it did not travel with the frame. */
   readonly attachment: Uint8Array | undefined;
   readonly #view: DataView;
+  /** Of the view, whose getters are calls in V8 11. */
+  readonly #buffer: ArrayBufferLike;
+  readonly #offset: number;
+  readonly #length: number;
   #payload = 0;
   #rest = 0;
   #end = 0;
 
   constructor({ buffer, byteOffset, byteLength }: Uint8Array, attachment?: Uint8Array) {
     this.#view = new DataView(buffer, byteOffset, byteLength);
+    this.#buffer = buffer;
+    this.#offset = byteOffset;
+    this.#length = byteLength;
     this.attachment = attachment;
   }
 
   get payload(): Uint8Array {
     return this.attachment ?? this.#bytes(this.#payload, this.#rest);
+  }
+
+  get payloadBytes(): number {
+    return this.attachment?.length ?? this.#rest - this.#payload;
+  }
+
+  /** Copies a payload of whole words that is no attachment. */
+  copyPayload(words: Int32Array, word: number): void {
+    for (let at = this.#payload, to = word; at < this.#rest; at += 4)
+      words[to++] = this.#view.getInt32(at, true);
   }
 
   get rest(): Uint8Array {
@@ -160,11 +206,11 @@ export class FrameReader implements Frame {
     const view = this.#view;
     const at = this.#end;
     const isAlone = this.attachment !== undefined && at > 0;
-    if (isAlone || at + HEAD_BYTES > view.byteLength) return false;
+    if (isAlone || at + HEAD_BYTES > this.#length) return false;
     const payloadBytes = view.getUint32(at + 28, true);
     const restBytes = view.getUint32(at + 32, true);
     const end = at + HEAD_BYTES + payloadBytes + restBytes;
-    if (end > view.byteLength) return false;
+    if (end > this.#length) return false;
     this.kind = view.getInt32(at, true);
     this.low = view.getInt32(at + 4, true);
     this.high = view.getInt32(at + 8, true);
@@ -202,13 +248,13 @@ export class FrameReader implements Frame {
   #isMessageNext(low: number, high: number): boolean {
     const view = this.#view;
     const at = this.#end;
-    if (at + HEAD_BYTES > view.byteLength) return false;
+    if (at + HEAD_BYTES > this.#length) return false;
     const kind = view.getInt32(at, true);
     const isMessage = kind === FrameKind.tell || kind === FrameKind.ask;
     return isMessage && view.getInt32(at + 4, true) === low && view.getInt32(at + 8, true) === high;
   }
 
   #bytes(from: number, to: number): Uint8Array {
-    return new Uint8Array(this.#view.buffer, this.#view.byteOffset + from, to - from);
+    return from === to ? NOTHING : new Uint8Array(this.#buffer, this.#offset + from, to - from);
   }
 }

@@ -16,7 +16,7 @@ import { failedOutcome, readOutcome } from '../reply.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Attachments } from './attachments.js';
-import { answerOf, valueOf } from './border.js';
+import { answerOf, isPlain, valueOf } from './border.js';
 import type { Border } from './border.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
@@ -111,16 +111,18 @@ export class IncomingMail {
   /** Lets what waits go on, as far as there is room. False if there was none. */
   retry(): boolean {
     let hasPut = false;
-    for (const [key, queue] of this.#queues) {
-      const { peer, own, frames } = queue;
-      this.#advance(queue);
-      hasPut ||= queue.frames < frames;
-      if (queue.isPaused && queue.frames <= RESUME.frames && queue.bytes <= RESUME.bytes) {
-        queue.isPaused = false;
-        peer.send(FrameKind.resume, this.#border.actorOf(own.low, own.high));
+    this.#thread.mail.notices.wakeOnce(() => {
+      for (const [key, queue] of this.#queues) {
+        const { peer, own, frames } = queue;
+        this.#advance(queue);
+        hasPut ||= queue.frames < frames;
+        if (queue.isPaused && queue.frames <= RESUME.frames && queue.bytes <= RESUME.bytes) {
+          queue.isPaused = false;
+          peer.send(FrameKind.resume, this.#border.actorOf(own.low, own.high));
+        }
+        if (queue.frames === 0) this.#queues.delete(key);
       }
-      if (queue.frames === 0) this.#queues.delete(key);
-    }
+    });
     return hasPut;
   }
 
@@ -176,11 +178,11 @@ export class IncomingMail {
   }
 
   /** False if there is no room for it now. */
-  #put(peer: Peer, own: IdWords, frame: Frame): boolean {
+  #put(peer: Peer, own: IdWords, frame: FrameReader): boolean {
     const behaviour = this.#thread.behaviourOf(own.low, own.high);
     if (behaviour < 0) return this.#refuse(peer, frame, 'ACTORS_EXITED', 'has ended');
     const message = this.#shapes.of(behaviour)?.messages[frame.detail & MESSAGE_MASK];
-    const isWhole = message?.isValue === true || message?.bytes === frame.payload.length;
+    const isWhole = message?.isValue === true || message?.bytes === frame.payloadBytes;
     const isAnswered = message?.result !== 'none' || frame.kind === FrameKind.tell;
     if (message === undefined || !isWhole || !isAnswered) {
       const text = `of node ${peer.id} is another version`;
@@ -188,7 +190,10 @@ export class IncomingMail {
     }
     if (!this.#thread.mail.hasRoom(own.low)) return false;
     try {
-      this.#write(peer, own, frame, message);
+      const isUnnamedTell = frame.kind === FrameKind.tell && frame.number === 0;
+      if (isUnnamedTell && isPlain(message) && frame.attachment === undefined)
+        this.#writePlainTell(own, frame);
+      else this.#write(peer, own, frame, message);
       return true;
     } catch (error) {
       if (!(error instanceof ActorsError) || isOverLimit(error)) {
@@ -201,6 +206,16 @@ export class IncomingMail {
       if (error.code === 'ACTORS_HEAP_EXHAUSTED') this.#thread.mail.notices.wakeAll();
       return false;
     }
+  }
+
+  /** @throws as `#write` does, of which this is what the most frequent message needs */
+  #writePlainTell({ low, high }: IdWords, frame: FrameReader): void {
+    const thread = this.#thread;
+    const slot = thread.mail.open(low, high, frame.detail & MESSAGE_MASK, frame.payloadBytes);
+    frame.copyPayload(thread.words, thread.payloadWord(slot));
+    if (thread.mail.send(low, slot)) return;
+    thread.mail.release(slot);
+    throw new ActorsError('ACTORS_EXITED', 'the actor has ended');
   }
 
   /** @throws ActorsError for want of room, or ACTORS_EXITED; nothing is taken then */

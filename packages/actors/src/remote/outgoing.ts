@@ -9,6 +9,7 @@
  *   answer may come when its ask has failed and the slot is another's.
  * OUTGOING-3: what cannot be sent, and an answer that cannot be taken, fail that message alone.
  */
+import type { MessageShape } from '../behaviour-shape.js';
 import { textOf } from '../errors.js';
 import { ActorBlock, MessageSlot } from '../layouts.js';
 import { HOLDS_REFS, RETURNED_MESSAGE } from '../phases.js';
@@ -17,7 +18,7 @@ import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { payloadBytes, payloadIn } from '../value-message.js';
 import type { Attachments } from './attachments.js';
-import { answerOf, valueOf } from './border.js';
+import { answerOf, isPlain, valueOf } from './border.js';
 import type { Border } from './border.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
@@ -139,6 +140,23 @@ export class OutgoingMail {
       return;
     }
     const isAsk = words[at + ASK_THREAD] !== 0;
+    if (isAsk || !isPlain(message) || this.#letters.senderOf(peer, at).number !== 0) {
+      this.#sendAcrossBorder(standIn, actor, slot, message);
+      return;
+    }
+    peer.sendPlainTell({
+      low: actor.low, high: actor.high, detail: header & MESSAGE_MASK,
+      words, word: at + INLINE_WORD, bytes: message.bytes,
+    });
+    thread.finish(slot);
+  }
+
+  #sendAcrossBorder(standIn: StandIn, actor: IdWords, slot: number, message: MessageShape): void {
+    const thread = this.#thread;
+    const { peer } = standIn;
+    const at = thread.payloadWord(slot) - INLINE_WORD;
+    const header = thread.words[at + MESSAGE];
+    const isAsk = thread.words[at + ASK_THREAD] !== 0;
     if (isAsk && peer.state === 'suspect') {
       this.#refuse(slot, peer);
       return;

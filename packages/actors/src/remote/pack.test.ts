@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FrameKind, FrameReader } from './frame.js';
+import { encodeFrame, FrameKind, FrameReader } from './frame.js';
 import type { Frame } from './frame.js';
 import { Pack } from './pack.js';
 import type { PackTarget, Parcel } from './pack.js';
@@ -71,4 +71,23 @@ test('a run has the messages that follow each other for one actor, and leaves th
   expect([reader.next(), reader.kind, reader.number]).toEqual([true, FrameKind.exit, 3]);
   expect(reader.next()).toBe(true);
   expect([reader.takeRun((attachment) => attachment).frames, reader.next()]).toEqual([1, false]);
+});
+
+test('a plain tell has the bytes of any other, whatever the pack held before', () => {
+  const packs: Uint8Array[] = [];
+  const target = { push: ({ frames }: Parcel) => void packs.push(frames) };
+  const pack = new Pack();
+  const words = Int32Array.of(9, -2, 3, 9);
+  const head = { low: 5, high: -6, detail: 7 };
+  const payload = new Uint8Array(words.buffer, 4, 8);
+  pack.add(target, FrameKind.ask, { number: 1, fromLow: 1, fromHigh: 1, rest: payload });
+  pack.close();
+  pack.addPlainTell(target, { ...head, words, word: 1, bytes: 8 });
+  pack.close();
+  const frame = encodeFrame(FrameKind.tell, { ...head, payload });
+  expect(packs[1]).toEqual(frame);
+  const reader = new FrameReader(frame);
+  reader.next();
+  reader.copyPayload(words.fill(0), 2);
+  expect([...words]).toEqual([0, 0, -2, 3]);
 });

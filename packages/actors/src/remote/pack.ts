@@ -5,13 +5,18 @@
  * PACK-1: one node's pack is open at a time, and whatever else is sent to the node closes it first,
  *   so the frames for a node keep their order.
  */
-import { encodeFrame, frameBytes, FrameReader, writeFrame } from './frame.js';
-import type { Frame } from './frame.js';
+import { bytePool } from '@ganglion/runtime';
+import {
+  encodeFrame, frameBytes, FrameReader, HEAD_BYTES, writeFrame, writePlainTell,
+} from './frame.js';
+import type { Frame, PlainTell } from './frame.js';
 
 /** From a half of it on links send what they are given without a copy. */
 const PACK_BYTES = 32_768;
 /** Larger frames travel alone. */
 const PACKED_BYTES_MAX = 4_096;
+/** Small packs share so much memory until they have arrived. */
+const SLAB_BYTES = 4_096;
 
 /** Frames that travel together, or one with its payload as an attachment. */
 export interface Parcel {
@@ -29,31 +34,43 @@ export interface PackTarget {
 export class Pack {
   readonly #bytes = new Uint8Array(PACK_BYTES);
   readonly #view = new DataView(this.#bytes.buffer);
+  readonly #pool = bytePool(SLAB_BYTES);
+  readonly #closeLater = (): void => this.close();
   #end = 0;
   #target: PackTarget | undefined;
 
   /** Sends a frame, at the latest when the present callback is over. */
   add(target: PackTarget, kind: number, given: Partial<Frame>, attachment?: Uint8Array): void {
     const length = frameBytes(given);
-    if (target !== this.#target || this.#end + length > PACK_BYTES) this.close();
     if (length > PACKED_BYTES_MAX || attachment !== undefined) {
       this.close();
       target.push({ frames: encodeFrame(kind, given), attachment });
       return;
     }
+    writeFrame(this.#view, this.#reserve(target, length), kind, given);
+  }
+
+  /** The same for the most frequent frame. */
+  addPlainTell(target: PackTarget, tell: PlainTell): void {
+    writePlainTell(this.#view, this.#reserve(target, HEAD_BYTES + tell.bytes), tell);
+  }
+
+  /** Where the next frame for a node is to be written. */
+  #reserve(target: PackTarget, length: number): number {
+    if (target !== this.#target || this.#end + length > PACK_BYTES) this.close();
     if (this.#end === 0) {
       this.#target = target;
-      queueMicrotask(() => this.close());
+      void Promise.resolve().then(this.#closeLater);
     }
-    writeFrame(this.#view, this.#end, kind, given);
     this.#end += length;
+    return this.#end - length;
   }
 
   /** Sends what was put together. */
   close(): void {
     const target = this.#target;
     if (target === undefined) return;
-    const frames = this.#bytes.slice(0, this.#end);
+    const frames = this.#pool.copyOf(this.#bytes.subarray(0, this.#end));
     this.#target = undefined;
     this.#end = 0;
     target.push({ frames });

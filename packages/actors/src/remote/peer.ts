@@ -1,7 +1,7 @@
 /** What a node keeps of another one. */
 import type { Neighbour, ClusterSeat } from '../contract/cluster.js';
 import type { IdWords } from '../spawn.js';
-import type { Frame } from './frame.js';
+import type { Frame, PlainTell } from './frame.js';
 import type { Pack, PackTarget, Parcel } from './pack.js';
 
 /** Bytes that wait for a node before its mail waits in the mailboxes here. */
@@ -91,6 +91,10 @@ export class Peer implements PackTarget {
   /** Sends a frame, with others, when there is room. An attachment is its payload. */
   send(kind: number, fields: Partial<Frame>, attachment?: Uint8Array): void {
     this.#pack.add(this, kind, fields, attachment);
+  }
+
+  sendPlainTell(tell: PlainTell): void {
+    this.#pack.addPlainTell(this, tell);
   }
 
   push(parcel: Parcel): void {

@@ -15,6 +15,7 @@ export class Peers {
   /** The last one of each id that is gone, for what a link still gives back. */
   readonly #gone = new Map<string, Peer>();
   readonly #looped: Parcel[] = [];
+  #all: readonly Peer[] | undefined;
 
   /** @param wake has the control thread look for what this node has sent to itself */
   constructor(seat: ClusterSeat, wake: () => void) {
@@ -31,7 +32,7 @@ export class Peers {
   }
 
   get all(): readonly Peer[] {
-    return [...this.#byId.values()];
+    return (this.#all ??= [...this.#byId.values()]);
   }
 
   /** Sends what waits for others to travel with it. */
@@ -66,11 +67,13 @@ export class Peers {
     const peer = isKnown ? known : new Peer(this.#seat, this.#pack, neighbour);
     peer.state = state;
     this.#byId.set(id, peer);
+    this.#all = undefined;
     return peer;
   }
 
   leave(peer: Peer): void {
     this.#byId.delete(peer.id);
+    this.#all = undefined;
     this.#gone.set(peer.id, peer);
   }
 

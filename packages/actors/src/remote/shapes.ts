@@ -12,8 +12,10 @@ export class Shapes {
 
   /** Undefined for a behaviour that cannot be reached from other nodes. */
   of(behaviour: number): BehaviourShape | undefined {
-    if (!this.#known.has(behaviour))
-      this.#known.set(behaviour, this.#directory.shapeAt(behaviour));
-    return this.#known.get(behaviour);
+    const known = this.#known.get(behaviour);
+    if (known !== undefined || this.#known.has(behaviour)) return known;
+    const shape = this.#directory.shapeAt(behaviour);
+    this.#known.set(behaviour, shape);
+    return shape;
   }
 }

@@ -1,11 +1,14 @@
 /** A scheduler worker's module: wires the thread and runs it. */
 import { setImmediate } from 'node:timers';
-import { nodeClock, nodeThreads, nodeTimers, ownThread, seededRandom } from '@ganglion/runtime';
+import {
+  nodeClock, nodeCpuYield, nodeThreads, nodeTimers, ownThread, seededRandom,
+} from '@ganglion/runtime';
 import { letterEvent } from '../dead-letters.js';
 import { textOf } from '../errors.js';
 import { GuardedQueue } from '../guarded-queue.js';
 import { SystemMemory } from '../memory.js';
 import { pinnings } from '../pinning.js';
+import { Poller } from '../poller.js';
 import type { FromWorker, ToWorker, WorkerData } from '../protocol.js';
 import { settleInDoubt } from '../reply.js';
 import { schedulerComponents, schedulers } from '../scheduler.js';
@@ -72,7 +75,10 @@ thread.letters.onLetter = (slot, cause, untold) =>
 // In a cluster the control thread carries mail for other nodes, and the main thread may be awake.
 const others = outside.cluster === undefined ? 0 : 2;
 const mayIdleSpin = data.sizes.workers + others <= nodeThreads().cpuCount;
-const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin: () => mayIdleSpin });
+const mayPoll = outside.cluster !== undefined && data.sizes.workers <= nodeThreads().cpuCount;
+const yieldCpu = mayPoll ? nodeCpuYield() : undefined;
+const poller = yieldCpu && new Poller(clock, yieldCpu);
+const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin: () => mayIdleSpin, poller });
 const pause = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 const { death } = data;
 const begun =

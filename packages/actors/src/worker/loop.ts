@@ -5,6 +5,8 @@
  */
 import { setImmediate } from 'node:timers';
 import { ThreadBlock } from '../layouts.js';
+import { POLL_MS } from '../poller.js';
+import type { Poller } from '../poller.js';
 import type { ActorThread } from '../thread.js';
 import { Sleeper } from '../sleeper.js';
 import type { Scheduler } from './scheduler.js';
@@ -20,6 +22,8 @@ const SEQUENCE = ThreadBlock.word.turnSequence;
 /** Who may spin: while not more threads are awake than CPUs. */
 export interface SpinPolicy {
   mayIdleSpin(): boolean;
+  /** In a cluster: goes on where spinning ends. */
+  readonly poller?: Poller | undefined;
 }
 
 /** See the file's header. */
@@ -61,6 +65,16 @@ export class WorkerLoop {
         // It may have been too soon before, and who sleeps unasked is woken only in a millisecond.
         this.scheduler.stealing.ask(clock.look());
         clock.leave();
+        if (this.spin.poller !== undefined) {
+          // Nothing of this thread runs while it polls, so its promises go on to their end first.
+          const isLibuvDue = idleMs + POLL_MS - yieldedMs >= YIELD_MS;
+          if (isLibuvDue) [sinceYield, yieldedMs] = [0, idleMs];
+          await (isLibuvDue ? immediate() : tick());
+          if (!this.scheduler.idle || this.pollsToWork(this.spin.poller)) {
+            clock.look();
+            continue;
+          }
+        }
         await this.rest();
         sinceYield = 0;
         yieldedMs = clock.look();
@@ -92,6 +106,14 @@ export class WorkerLoop {
     return false;
   }
 
+  /** The same for longer, while other threads may have the CPU. */
+  private pollsToWork(poller: Poller): boolean {
+    this.sleeper.trim();
+    while (!this.sleeper.hasWork && !this.thread.waits.isCalled) if (!poller.wait()) return false;
+    poller.found();
+    return true;
+  }
+
   private async rest(): Promise<void> {
     // Promises and what waits in libuv may make actors runnable without another thread's help.
     await immediate();
@@ -103,6 +125,13 @@ export class WorkerLoop {
     this.scheduler.stealing.woken();
     runQueue.onFirst = undefined;
   }
+}
+
+/** Resolves when no promise reaction is left. */
+function tick(): Promise<void> {
+  return new Promise((resolve) => {
+    process.nextTick(resolve);
+  });
 }
 
 function immediate(): Promise<void> {

@@ -22,6 +22,8 @@ constexpr bool kPairs = false;
 
 #include "bf16_matmul.inc"
 
+#include "shard_tile.inc"
+
 #include "shard_matmul.inc"
 
 #include "quad.inc"

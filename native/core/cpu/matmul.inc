@@ -11,7 +11,12 @@ constexpr int64_t kFewRowsFloats = 3072;
 constexpr int64_t kNearFloats = 1 << 17;
 
 void packBlockA(const MatmulTask& task, const Block& block) {
-  for (int64_t i = 0; i < block.rows; i += block.tileRows) {
+  int64_t i = 0;
+  if (task.transposeA) {
+    i = packPanels<kTileRows>(elementA(task, block.row, block.depthAt), task.strideA, block.rows,
+                              block.depth, task.packA);
+  }
+  for (; i < block.rows; i += block.tileRows) {
     const int64_t rows = lesser(block.tileRows, block.rows - i);
     const float* from = elementA(task, block.row + i, block.depthAt);
     float* to = task.packA + i * block.depth;
@@ -42,7 +47,12 @@ inline int64_t fewRows(int64_t depth) {
 // Panels of columns, the last as wide as it needs. A panel that tiles can read in place is left
 // there.
 void packBlockB(const MatmulTask& task, const Block& block) {
-  for (int64_t j = 0; j < block.columns; j += block.panelColumns) {
+  int64_t j = 0;
+  if (block.packsB && !task.transposeB && block.panelColumns == kTileColumns) {
+    j = packPanels<kTileColumns>(elementB(task, block.depthAt, block.column), task.strideB,
+                                 block.columns, block.depth, task.packB);
+  }
+  for (; j < block.columns; j += block.panelColumns) {
     const int64_t count = lesser(block.panelColumns, block.columns - j);
     const int64_t step = wholeVectors(count);
     if (!block.packsB && count == step) continue;

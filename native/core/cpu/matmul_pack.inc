@@ -2,6 +2,10 @@
 
 constexpr int64_t kRowsAhead = 16;
 
+inline void prefetchRow(const float* row, int64_t count) {
+  for (int64_t line = 0; line < count; line += kLineFloats) __builtin_prefetch(row + line);
+}
+
 // to[k * step + i] = from[i * stride + k] for i < rows, k < depth; `readable` rows may be read.
 // Rows are taken in blocks from the last to the first: a block may write past its rows, onto places
 // that later blocks or later k overwrite, and at most kTransposeBlock floats past the end.
@@ -29,40 +33,37 @@ inline void packTransposed(const float* from, int64_t stride, int64_t rows, int6
   }
 }
 
-// The rows of packRows that can be copied in whole vectors: what goes past a row is overwritten by
-// the next. Returns how many it copied; at least the last is left.
-inline int64_t packWholeRows(const float* from, int64_t stride, int64_t count, int64_t depth,
-                             float* to) {
-  const int64_t whole = (count + kW - 1) / kW * kW;
-  if (whole > 2 * kW) return 0;
-  const auto fits = [=](int64_t k) {
-    return k * stride + whole <= (depth - 1) * stride + count && k * count + whole <= depth * count;
-  };
-  int64_t copied = depth - 1;
-  while (copied > 0 && !fits(copied - 1)) copied--;
-  for (int64_t k = 0; k < copied; k++) {
-    const float* source = from + k * stride;
-    float* target = to + k * count;
-    const Vector first = load(source);
-    if (whole > kW) store(target + kW, load(source + kW));
-    store(target, first);
-  }
-  return copied > 0 ? copied : 0;
-}
-
 // to[k * step + i] = from[k * stride + i] for i < count, and 0 for count <= i < step.
 inline void packRows(const float* from, int64_t stride, int64_t count, int64_t depth, float* to,
                      int64_t step) {
-  int64_t k = count == step ? packWholeRows(from, stride, count, depth, to) : 0;
-  for (; k < depth; k++) {
+  for (int64_t k = 0; k < depth; k++) {
     const float* source = from + k * stride;
     float* target = to + k * step;
-    for (int64_t line = 0; line < count; line += kLineFloats) {
-      __builtin_prefetch(source + kRowsAhead * stride + line);
-    }
+    prefetchRow(source + kRowsAhead * stride, count);
     int64_t i = 0;
     for (; i + kW <= count; i += kW) store(target + i, load(source + i));
     for (; i < count; i++) target[i] = source[i];
     for (; i < step; i++) target[i] = 0;
   }
+}
+
+// packRows of all whole panels of kStep among `count` columns; returns their columns. A few rows go
+// to every panel before the next are read: down one panel, each row would be another page.
+template <int64_t kStep>
+int64_t packPanels(const float* from, int64_t stride, int64_t count, int64_t depth, float* to) {
+  constexpr int64_t kRows = 8;
+  const int64_t whole = count / kStep * kStep;
+  for (int64_t first = 0; first < depth; first += kRows) {
+    const int64_t end = lesser(first + kRows, depth);
+    for (int64_t j = 0; j < whole; j += kStep) {
+      for (int64_t k = first; k < end; k++) {
+        const float* source = from + k * stride + j;
+        float* target = to + j * depth + k * kStep;
+        prefetchRow(source + kRows * stride, kStep);
+        if constexpr (kStep % kW != 0) __builtin_memcpy(target, source, sizeof(float) * kStep);
+        else mapOne(source, target, kStep, [](Vector x) { return x; });
+      }
+    }
+  }
+  return whole;
 }

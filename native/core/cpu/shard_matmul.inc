@@ -5,8 +5,6 @@
 //   s are made in entry popcount(s), which is then added to as many entries below as s has trailing
 //   ones, each the left operand.
 
-constexpr int64_t kSumRows = 48 / kTileRows * kTileRows;
-
 struct ShardSum {
   const ShardMatmulTask& task;
   Polling& polling;
@@ -52,12 +50,12 @@ inline void eachDepth(const ShardSum& sum, Block block, int64_t shard, Each each
   } while (block.depthAt < product.k);
 }
 
-// Rows of a panel; what lies beyond the panel's columns is anything and is not copied out.
-using SumEntry = float[kSumRows * kTileColumns];
-
-// Columns [j, j + columns) of the block, of one shard.
+// Columns [j, j + columns) of the block, of one shard. The last shard writes the sum of all to
+// `out`, or leaves it in entry 0 where that is null.
 inline void chainPanel(const ShardSum& sum, const Block& block, int64_t j, int64_t columns,
-                       int64_t shard, float* out) {
+                       int64_t shard, float* entries, float* out) {
+  const int64_t strideOut = sum.task.strideOut;
+  float* entry = entries + __builtin_popcountll(static_cast<uint64_t>(shard)) * kEntryFloats;
   eachDepth(sum, block, shard, [&](const MatmulTask& product, const Block& at) {
     if (sum.polling.stopsAfter(at.rows * columns * at.depth)) return;
     if (!sum.packsOnce) {
@@ -66,21 +64,26 @@ inline void chainPanel(const ShardSum& sum, const Block& block, int64_t j, int64
       panel.columns = columns;
       packBlockB(product, panel);
     }
-    Tile tile{};
+    const bool ends = at.depthAt + at.depth == product.k;
+    const bool writesOut = out != nullptr && ends && shard == sum.task.shards - 1;
+    ShardTile tile{};
     tile.depth = at.depth;
-    tile.aRow = 1;
     tile.aDepth = sum.packsA ? kTileRows : product.strideA;
     tile.b = product.packB + (sum.packsOnce ? j * at.depth : 0);
-    tile.bDepth = wholeVectors(columns);
-    tile.outStride = kTileColumns;
     tile.resume = at.depthAt > 0;
+    tile.additions = ends ? __builtin_ctzll(~static_cast<uint64_t>(shard)) : 0;
+    tile.outStride = writesOut ? strideOut : kTileColumns;
+    float* target = writesOut ? out : entry - tile.additions * kEntryFloats;
     for (int64_t i = 0; i < at.rows; i += kTileRows) {
       const int64_t rows = lesser(kTileRows, at.rows - i);
       tile.a = sum.packsA ? product.packA + i * at.depth
                           : elementA(product, at.row + i, at.depthAt);
-      tile.out = out + i * kTileColumns;
-      tile.next = tile.out + kTileRows * kTileColumns;
-      kTiles.kernels[0][rows - 1][tile.bDepth / kW - 1](tile);
+      tile.entry = entry + i * kTileColumns;
+      tile.out = target + i * tile.outStride;
+      for (int64_t r = 0; writesOut && r < rows; r++) {
+        prefetchRow(tile.out + r * strideOut, kTileColumns);
+      }
+      shardTileOf(rows, wholeVectors(columns) / kW)(tile);
     }
   });
 }
@@ -88,18 +91,14 @@ inline void chainPanel(const ShardSum& sum, const Block& block, int64_t j, int64
 inline void sumPanel(const ShardSum& sum, const Block& block, int64_t j) {
   const ShardMatmulTask& task = sum.task;
   const int64_t columns = lesser(kTileColumns, block.columns - j);
-  SumEntry entries[kMaxSumLevels + 1];
-  for (int64_t shard = 0; shard < task.shards; shard++) {
-    int at = __builtin_popcountll(static_cast<uint64_t>(shard));
-    chainPanel(sum, block, j, columns, shard, entries[at]);
-    for (int64_t left = shard; left % 2 == 1; left /= 2, at--) {
-      mapTwo(entries[at - 1], entries[at], entries[at - 1], block.rows * kTileColumns,
-             [](Vector x, Vector y) { return add(x, y); });
-    }
-  }
+  const bool whole = columns % kW == 0;
   float* out = task.out + block.row * task.strideOut + block.column + j;
-  for (int64_t i = 0; i < block.rows; i++) {
-    mapOne(entries[0] + i * kTileColumns, out + i * task.strideOut, columns,
+  alignas(64) float entries[(kMaxSumLevels + 1) * kEntryFloats];
+  for (int64_t shard = 0; shard < task.shards; shard++) {
+    chainPanel(sum, block, j, columns, shard, entries, whole ? out : nullptr);
+  }
+  for (int64_t i = 0; !whole && i < block.rows; i++) {
+    mapOne(entries + i * kTileColumns, out + i * task.strideOut, columns,
            [](Vector x) { return x; });
   }
 }

@@ -82,6 +82,19 @@ void packFromPanels(const Bf16MatmulTask& task, int64_t column, int64_t count, i
   }
 }
 
+// The panels of a block, which has `depth` numbers from `k` on.
+void packPairsOfB(const Bf16MatmulTask& task, const Block& block, int64_t k, int64_t depth) {
+  const Bf16Factor b{task.b, task.strideB, task.transposeB};
+  for (int64_t j = 0; j < block.columns; j += kTileColumns) {
+    const int64_t column = block.column + j;
+    const int64_t count = lesser(kTileColumns, block.columns - j);
+    const int64_t step = wholeVectors(count);
+    float* to = task.packB + j * block.depth;
+    if (task.packed) packFromPanels(task, column, count, k / 2, block.depth / kPairDepth, to, step);
+    else packPairs(factorAt(b, column, k), count, depth, to, step, task.n - column);
+  }
+}
+
 // Where packed panels are what runPanel takes.
 inline bool readsPanels(const Bf16MatmulTask& task) {
   return task.packed && kPairs && kTileColumns == kPanelColumns &&
@@ -92,7 +105,6 @@ void bf16Matmul(const Bf16MatmulTask& task) {
   if (task.m == 0 || task.n == 0) return;
   const FlushSubnormals flush;
   const Bf16Factor a{task.a, task.strideA, !task.transposeA};
-  const Bf16Factor b{task.b, task.strideB, task.transposeB};
   Polling polling{task.poll};
   // Of packed pairs: what runPanel needs besides the factors.
   MatmulTask packed{};
@@ -120,22 +132,12 @@ void bf16Matmul(const Bf16MatmulTask& task) {
       block.depth = lesser(kBlockDepth, packed.k - depthAt);
       const int64_t k = depthAt / kPairDepth * 2;
       const int64_t depth = lesser(block.depth / kPairDepth * 2, task.k - k);
-      for (int64_t j = 0; j < block.columns && !inPlace; j += kTileColumns) {
-        const int64_t count = lesser(kTileColumns, block.columns - j);
-        if (task.packed) {
-          packFromPanels(task, column + j, count, depthAt / kPairDepth, block.depth / kPairDepth,
-                         task.packB + j * block.depth, wholeVectors(count));
-          continue;
-        }
-        packPairs(factorAt(b, column + j, k), count, depth, task.packB + j * block.depth,
-                  wholeVectors(count), task.n - column - j);
-      }
-      for (int64_t row = 0; row < task.m; row += kBlockRows) {
-        block.row = row;
-        block.rows = lesser(kBlockRows, task.m - row);
+      for (bool first = true; takeRows(task.bands, task.m, first, kBlockRows, &block);
+           first = false) {
+        if (first && !inPlace) packPairsOfB(task, block, k, depth);
         for (int64_t i = 0; i < block.rows; i += kTileRows) {
-          packPairs(factorAt(a, row + i, k), lesser(kTileRows, block.rows - i), depth,
-                    task.packA + i * block.depth, kTileRows, task.m - row - i);
+          packPairs(factorAt(a, block.row + i, k), lesser(kTileRows, block.rows - i), depth,
+                    task.packA + i * block.depth, kTileRows, task.m - block.row - i);
         }
         for (int64_t j = 0; j < block.columns; j += kTileColumns) {
           if (polling.stopsAfter(block.rows * kTileColumns * block.depth)) return;

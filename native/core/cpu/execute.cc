@@ -89,6 +89,7 @@ Outcome runOps(Engine& engine, Message* message) {
     if (readsComputedLabels(engine.program, op) && !checkLabels(engine.program, i, message)) {
       return Outcome::badLabel;
     }
+    engine.rowShares.reset(lanes);
     const Operation& operation = operationOf(op.kind);
     const uint32_t pieces = pieceCount(operation.load(engine, op), lanes);
     engine.lanes.share(pieces, [&](uint32_t piece, int lane) {

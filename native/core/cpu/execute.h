@@ -5,6 +5,7 @@
 
 #include "decode.h"
 #include "dispatch.h"
+#include "row_shares.h"
 #include "thread/lanes.h"
 #include "workspace.h"
 
@@ -20,6 +21,7 @@ struct Engine {
   ArenaTable arenas;
   const Level* level = &availableLevels().levels[0];
   Workspace workspace;
+  RowShares rowShares;
   DecodedProgram program;
 };
 

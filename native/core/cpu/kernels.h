@@ -21,6 +21,21 @@ struct Poll {
   int lane;
 };
 
+struct Band {
+  int64_t row, rows;
+};
+
+// Where several lanes are given one product: each asks for the rows that it makes next, until it
+// gets none (row_shares.h). Then k and n are within the limits below, and b is packed in one block.
+struct Bands {
+  Band (*take)(const void* taker, int64_t tile, int64_t most) = nullptr;
+  const void* taker = nullptr;
+  int64_t lanes = 1;
+};
+
+inline constexpr int64_t kBandsDepthMax = 512;
+inline constexpr int64_t kBandsColumnsMax = 1008;
+
 // out(m,n) = activation(op(a) · op(b) + bias(n)). `bias` may be null. a is (m,k), or (k,m) if
 // transposeA; b is (k,n), or (n,k) if transposeB. `packA` and `packB` are 64-byte aligned scratch
 // of the level's packAFloats and packBFloats.
@@ -43,6 +58,7 @@ struct ProductTask {
   // Of f32 only: b, n and k are those of the product before, m is no more than its, and packB has
   // not changed, so that what is packed there may be read again.
   bool keepsB = false;
+  Bands bands = {};
 };
 
 using MatmulTask = ProductTask<float>;

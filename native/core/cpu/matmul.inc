@@ -127,7 +127,8 @@ void matmul(const MatmulTask& task) {
   block.packsA = task.n >= kPackColumnsMin && !thin && (task.transposeA || !near);
   const bool keepsB = task.keepsB && !thin && task.n <= kBlockColumns && task.k <= kBlockDepth;
   const bool evicted = evictsItself(depth, task.strideB);
-  block.packsB = task.transposeB || task.m >= (evicted ? kPackRowsMinEvicted : kPackRowsMin);
+  const int64_t ownRows = task.m / task.bands.lanes;
+  block.packsB = task.transposeB || ownRows >= (evicted ? kPackRowsMinEvicted : kPackRowsMin);
   for (int64_t column = 0; column < task.n; column += kBlockColumns) {
     block.column = column;
     block.columns = lesser(kBlockColumns, task.n - column);
@@ -135,11 +136,10 @@ void matmul(const MatmulTask& task) {
     do {
       block.depthAt = depthAt;
       block.depth = lesser(kBlockDepth, task.k - depthAt);
-      if (!keepsB) packBlockB(task, block);
       const int64_t blockRows = block.packsA ? kBlockRows : fewRows(block.depth);
-      for (int64_t row = 0; row < task.m; row += blockRows) {
-        block.row = row;
-        block.rows = lesser(blockRows, task.m - row);
+      for (bool first = true; takeRows(task.bands, task.m, first, blockRows, &block);
+           first = false) {
+        if (first && !keepsB) packBlockB(task, block);
         if (block.packsA) packBlockA(task, block);
         for (int64_t j = 0; j < block.columns; j += block.panelColumns) {
           if (polling.stopsAfter(block.rows * block.panelColumns * block.depth)) return;

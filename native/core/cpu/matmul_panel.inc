@@ -19,6 +19,19 @@ struct Block {
   const float* panel;
 };
 
+static_assert(kBandsDepthMax <= kBlockDepth &&
+              kBandsColumnsMax <= kBlockColumns / kPanelColumns * kPanelColumns);
+
+// Gives the block the rows that this lane makes first, or next. False for none.
+inline bool takeRows(const Bands& bands, int64_t m, bool first, int64_t most, Block* block) {
+  const int64_t row = first ? 0 : block->row + block->rows;
+  const Band band = bands.take == nullptr ? Band{row, lesser(most, m - row)}
+                                          : bands.take(bands.taker, kTileRows, most);
+  block->row = band.row;
+  block->rows = band.rows;
+  return band.rows > 0;
+}
+
 inline const float* elementA(const MatmulTask& task, int64_t row, int64_t k) {
   return task.transposeA ? task.a + k * task.strideA + row : task.a + row * task.strideA + k;
 }

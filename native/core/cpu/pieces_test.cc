@@ -249,6 +249,31 @@ void lanes() {
   }
 }
 
+// ROWS-1: whichever lane comes first makes all rows of a product, if the others do not come.
+void lateLanes() {
+  const Everything everything(301, 40);
+  const std::vector<int32_t> words = everything.words();
+  forEachLevel([&](const Level& level) {
+    const std::vector<float> expected = runWhole(everything, level, 1);
+    std::vector<float> memory = expected;
+    Engine engine;
+    engine.level = &level;
+    useMemory(engine, memory);
+    Message message;
+    CHECK(engine.lanes.resize(3, false) && engine.workspace.reserve(*level.kernels, 0, 1));
+    CHECK(decode(words.data(), words.size(), engine.arenas, &engine.program, &message));
+    for (const Op& op : engine.program.ops) {
+      for (int64_t first = 0; op.kind == OpKind::matmul && first < 3; first++) {
+        const Value& out = operand(engine.program, op, 3);
+        std::fill_n(out.f32(), out.elements, -7.0f);
+        engine.rowShares.reset(3);
+        kMatmulOperation.run(engine, op, {first, 3, 0});
+        CHECK(differing(memory, expected) == 0);
+      }
+    }
+  });
+}
+
 // Long kernels that ask by themselves and many short pieces; the interrupt comes after some
 // milliseconds and the call ends some milliseconds after it.
 void interrupts(const Level& level, int lanes, const ProgramWords& program, size_t floats) {
@@ -319,6 +344,7 @@ int main() {
   cuts(7, 65);
   cuts(130, 200);
   lanes();
+  lateLanes();
   interruptions();
   CHECK(Workspace::liveBytes() == 0);
   return report();

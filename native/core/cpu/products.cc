@@ -65,11 +65,29 @@ Load loadMatmul(const Engine& engine, const Op& op) {
   return productLoad(1, task.m, task.n, productWork(task.m, task.n, task.k));
 }
 
+// Where blocks would be whole rows, each lane packs all of b anyway, and can make any row.
+template <typename Element>
+void runShare(Engine& engine, ProductTask<Element> task, const Piece& piece) {
+  const bool shares = piece.count > 1 && piece.count <= engine.lanes.count() &&
+                      task.m >= piece.count * kBlockRows && task.k <= kBandsDepthMax &&
+                      task.n <= kBandsColumnsMax &&
+                      blockOf(task.m, task.n, {0, piece.count, 0}).columns.size() == task.n;
+  if (!shares) return runBlock(engine, task, piece);
+  const auto take = [&](int64_t tile, int64_t most) {
+    return engine.rowShares.take(piece, task.m, tile, most);
+  };
+  const auto call = [](const void* taker, int64_t tile, int64_t most) {
+    return (*static_cast<decltype(take)*>(taker))(tile, most);
+  };
+  task.bands = {call, &take, piece.count};
+  runBlock(engine, task, {0, 1, piece.lane});
+}
+
 void runMatmul(Engine& engine, const Op& op, const Piece& piece) {
   if (operand(engine.program, op, 0).dtype == kBf16) {
-    return runBlock(engine, matmulTask<uint16_t>(engine, op), piece);
+    return runShare(engine, matmulTask<uint16_t>(engine, op), piece);
   }
-  runBlock(engine, matmulTask<float>(engine, op), piece);
+  runShare(engine, matmulTask<float>(engine, op), piece);
 }
 
 // One of the products of a batch, of a(m,k) and b(k,n).

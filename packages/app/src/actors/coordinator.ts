@@ -196,7 +196,7 @@ export class Coordinator {
     const { optimizer } = this.#options.shape;
     const writesStore = this.#resident === undefined;
     const parity = step % 2;
-    const loaded = await this.#load(peers);
+    const loaded = this.#unchanged(peers) ?? await this.#load(peers);
     if (!isCurrent()) return;
     await this.#fill(peers, step);
     if (!isCurrent()) return;
@@ -230,6 +230,15 @@ export class Coordinator {
     this.#prefetch = undefined;
     const outcome = await ready.outcome;
     if (outcome.status === 'rejected') throw outcome.reason;
+  }
+
+  /** What is loaded, if it is of the incarnations of now. */
+  #unchanged({ layers, kernels }: Peers): Loaded | undefined {
+    const loaded = this.#loaded;
+    const isSame = loaded !== undefined &&
+      layers.every((layer, at) => layer.running && layer.incarnation === loaded.layers[at]) &&
+      loaded.incarnations.every((number, at) => number === kernels[at]?.incarnation);
+    return isSame ? loaded : undefined;
   }
 
   /** COORDINATOR-3: links and loads what has changed since the last step. */

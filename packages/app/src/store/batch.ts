@@ -21,10 +21,15 @@ export function fillBatch(store: Store, order: SampleOrder, step: number): void 
   }
 }
 
+/** Both lie in one arena: one view of it copies all rows, without a view for each. */
 function copyRows(from: Int32Array, to: Int32Array, chosen: ArrayLike<number>): void {
+  const words = new Int32Array(from.buffer);
+  const source = from.byteOffset / 4;
+  const target = to.byteOffset / 4;
   const size = to.length / chosen.length;
   for (let row = 0; row < chosen.length; row += 1) {
-    const sample = chosen[row] ?? 0;
-    to.set(from.subarray(sample * size, (sample + 1) * size), row * size);
+    const first = source + (chosen[row] ?? 0) * size;
+    if (size === 1) to[row] = words[first] ?? 0;
+    else words.copyWithin(target + row * size, first, first + size);
   }
 }

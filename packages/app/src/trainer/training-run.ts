@@ -4,6 +4,7 @@
  *
  * LOOP-1: the committed generation is read only between two pieces.
  * LOOP-2: one checkpoint is being written at a time; the next pieces run meanwhile.
+ * LOOP-3: so are the lines of one piece; they are written before a checkpoint of their steps.
  */
 import { ActorsError } from '@ganglion/actors';
 import type { ActorSystem } from '@ganglion/actors';
@@ -86,6 +87,7 @@ export class TrainingRun {
   #checkpointMs: number;
   #measuredMs: number;
   #checkpoint: Promise<void> = Promise.resolve();
+  #appended: Promise<void> = Promise.resolve();
   #watches: Promise<void>[] = [];
 
   constructor(parts: TrainingRunParts) {
@@ -114,7 +116,11 @@ export class TrainingRun {
   async run(): Promise<boolean> {
     const { store, plan, options } = this.#parts;
     const aborted = (): boolean => options.signal?.aborted === true;
-    while (store.committed < plan.steps && !aborted()) await this.#piece();
+    try {
+      while (store.committed < plan.steps && !aborted()) await this.#piece();
+    } finally {
+      await this.#appended;
+    }
     const finished = store.committed >= plan.steps;
     if (finished) await this.#evaluate();
     await this.#checkpoint;
@@ -146,11 +152,14 @@ export class TrainingRun {
     this.#rate.mark(step, nowMs);
     const ended = this.#endLines(from, step);
     this.#report(step);
-    await this.#appendLines(ended, nowMs);
+    await this.#appended;
+    this.#appended = this.#appendLines(ended, nowMs);
+    this.#appended.catch(() => undefined); // thrown where it is awaited
     const isEpochEnd = step % plan.stepsPerEpoch === 0;
-    if (isEpochEnd) await this.#evaluate();
     const { checkpointEveryMs } = this.#parts.options;
     if (isEpochEnd || nowMs - this.#checkpointMs >= checkpointEveryMs) {
+      await this.#appended;
+      if (isEpochEnd) await this.#evaluate();
       await this.#checkpoint;
       this.#startCheckpoint();
     }
@@ -243,14 +252,10 @@ export class TrainingRun {
     const samplesPerSecond = this.#rate.stepsPerSecond * definition.batch;
     const isMeasured = nowMs - this.#measuredMs >= MEASURE_EVERY_MS;
     if (isMeasured) this.#measuredMs = nowMs;
-    const last = {
-      samplesPerSecond,
-      linked: this.#linked,
-      redone: this.#redone,
-      ...(isMeasured ? { node: await node.snapshot() } : {}),
-    };
+    const counted = { samplesPerSecond, linked: this.#linked, redone: this.#redone };
     this.#linked = 0;
     this.#redone = 0;
+    const last = isMeasured ? { ...counted, node: await node.snapshot() } : counted;
     await this.#append(ended.map(({ step, loss }, at) => ({
       step,
       epoch: Math.ceil(step / plan.stepsPerEpoch),

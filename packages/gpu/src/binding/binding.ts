@@ -36,8 +36,12 @@ export class Binding<M extends Place> {
 
   /** Whether it is bound to these slots, or to none. */
   accepts(bindings: readonly Slot[]): boolean {
-    return this.#checkedAt === undefined ||
-      this.#ids.every((id, index) => bindings[id] === this.#slots[index]);
+    if (this.#checkedAt === undefined) return true;
+    const ids = this.#ids;
+    const slots = this.#slots;
+    let same = 0;
+    while (same < ids.length && bindings[ids[same] ?? -1] === slots[same]) same += 1;
+    return same === ids.length;
   }
 
   /** Whether it is bound, and none of its slots can have been freed since. */

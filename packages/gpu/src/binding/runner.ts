@@ -23,8 +23,8 @@ export interface Runner<M extends Place> {
   /** @throws GpuError GPU_LABEL_OUT_OF_RANGE */
   run(): void;
   /**
-   * Another runner of the same program, in which nothing is placed. Runners have it that gain from
-   * values which stay where they are: each of several bindings then gets its own.
+   * Another runner of the same program, whose values are all to be placed. Runners have it that
+   * gain from values which stay where they are: each of several bindings then gets its own.
    */
   readonly fork?: (() => Runner<M>) | undefined;
   /** Called once, where the runner holds more than memory of the host. */

@@ -46,6 +46,17 @@ test('places move values and leave parts to follow them', () => {
   ]);
 });
 
+test('a fork has places of its own', () => {
+  const runs: unknown[] = [];
+  const runner = createNativeRunner(program, kernelsThat(([input]) => runs.push(input)));
+  runner.place(0, memoryAt(1, 64), 0);
+  const fork = runner.fork?.();
+  fork?.place(0, memoryAt(1, 128), 0);
+  fork?.run();
+  runner.run();
+  expect(runs).toEqual([[1, 128], [1, 64]]);
+});
+
 test('a label out of range becomes GPU_LABEL_OUT_OF_RANGE with the cause', () => {
   const cause = Object.assign(new RangeError('label 12 of row 3'), {
     code: 'NATIVE_LABEL_OUT_OF_RANGE',

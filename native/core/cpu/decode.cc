@@ -218,12 +218,12 @@ bool Decoder::operands(const Form& form, uint64_t fieldsAt, Op* op) {
   const int32_t* fields = words_ + fieldsAt;
   const bool hasBias = form.absent == 2;
   for (int32_t i = 0; i < form.operandCount; i++) {
-    // A product is written a, b, out, bias; held as a, b, bias, out so that outputs come last.
+    // A product is written a, b, out, then what is added; it is held with out last.
     int32_t field = i;
-    if (hasBias && i >= 2) field = 5 - i;
+    if (hasBias && i >= 2) field = i + 1 < form.operandCount ? i + 1 : 2;
     const int32_t id = fields[field];
     op->operands[i] = id;
-    if (i == form.absent && id == -1) continue;
+    if (i >= form.absent && i < form.absent + form.absentCount && id == -1) continue;
     if (id < 0 || id >= valueCount_) {
       return refusal().because("no value %d, there are %d", id, valueCount_);
     }

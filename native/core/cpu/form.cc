@@ -7,7 +7,7 @@ namespace ganglion::cpu {
 namespace {
 
 constexpr Form kForms[] = {
-    {OpKind::matmul, "matmul", 4, 1, 1, false, 2},
+    {OpKind::matmul, "matmul", 5, 1, 1, false, 2, 2},
     {OpKind::shardMatmul, "shardMatmul", 3, 1, 1, true},
     {OpKind::shardColumnSum, "shardColumnSum", 2, 1, 0, true},
     {OpKind::map, "map", 0, 0, 7, false},  // decode.cc reads its operands

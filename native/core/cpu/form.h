@@ -15,6 +15,7 @@ struct Form {
   int32_t extraWords;   // flags, scale, or both; or one of those below
   bool hasEdges;
   int32_t absent = -1;  // the operand that may be -1
+  int32_t absentCount = 1;  // from that on
 };
 
 inline constexpr int32_t kViewWords = 1 + 2 * kMaxViewAxes;

@@ -58,6 +58,8 @@ struct ProductTask {
   // Of f32 only: b, n and k are those of the product before, m is no more than its, and packB has
   // not changed, so that what is packed there may be read again.
   bool keepsB = false;
+  // Of f32 only: where not null, laid out as out and added after the activation.
+  const float* residual = nullptr;
   Bands bands = {};
 };
 

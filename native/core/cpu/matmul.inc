@@ -111,6 +111,7 @@ void rowProduct(const MatmulTask& task) {
       const Vector zero = spread(0.0f);
       mapOne(out, out, columns, [=](Vector x) { return pickGreater(zero, x, zero, x); });
     }
+    if (task.residual != nullptr) addResidual(task, out, 1, columns);
   }
 }
 

@@ -61,6 +61,15 @@ void runPaddedTile(TileKernel kernel, Tile tile, int64_t rows, int64_t columns, 
   }
 }
 
+// To rows of the task's output from `out` on.
+inline void addResidual(const MatmulTask& task, float* out, int64_t rows, int64_t columns) {
+  for (int64_t r = 0; r < rows; r++, out += task.strideOut) {
+    const float* residual = task.residual + (out - task.out);
+    prefetchRow(residual + columns, kTileColumns);
+    mapTwo(out, residual, out, columns, [](Vector x, Vector y) { return add(x, y); });
+  }
+}
+
 void runPanel(const MatmulTask& task, const Block& block, int64_t j) {
   const int64_t columns = lesser(block.panelColumns, block.columns - j);
   const int64_t padded = wholeVectors(columns);
@@ -93,5 +102,6 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j) {
                     : task.out + block.row * task.strideOut + block.column + j + columns;
     if (columns == padded) kernel(tile);
     else runPaddedTile(kernel, tile, rows, columns, padded);
+    if (last && task.residual != nullptr) addResidual(task, tile.out, rows, columns);
   }
 }

@@ -85,11 +85,11 @@ class Everything {
 
   void products(int32_t a, int32_t b, int32_t bias) {
     const int32_t n = columns_ + 9;
-    words_.op(OpKind::matmul, {a, b, f32({rows_, n}), bias, kRelu});
+    words_.op(OpKind::matmul, {a, b, f32({rows_, n}), bias, f32({rows_, n}), kRelu});
     const int32_t wide = f32({n, columns_});
-    words_.op(OpKind::matmul, {a, wide, f32({rows_, n}), -1, kTransposeB});
+    words_.op(OpKind::matmul, {a, wide, f32({rows_, n}), -1, -1, kTransposeB});
     const int32_t tall = f32({columns_, rows_});
-    words_.op(OpKind::matmul, {tall, b, f32({rows_, n}), -1, kTransposeA});
+    words_.op(OpKind::matmul, {tall, b, f32({rows_, n}), -1, -1, kTransposeA});
     const int32_t batchA = f32({3, rows_, 20});
     const int32_t batchB = f32({3, columns_, 20});
     words_.op(OpKind::batchMatmul, {batchA, batchB, f32({3, rows_, columns_}), kTransposeB});
@@ -99,7 +99,7 @@ class Everything {
     words_.op(OpKind::uniform, {i32({rows_, 2}), f32({rows_, columns_, 3}), 5, 6, 7});
     words_.op(OpKind::cast, {a, left});
     words_.op(OpKind::cast, {b, right});
-    words_.op(OpKind::matmul, {left, right, f32({rows_, n}), bias, 0});
+    words_.op(OpKind::matmul, {left, right, f32({rows_, n}), bias, -1, 0});
   }
   void shards(int32_t a, int32_t indices) {
     const int32_t gradient = f32({rows_, columns_ + 9});
@@ -264,11 +264,11 @@ void lateLanes() {
     CHECK(decode(words.data(), words.size(), engine.arenas, &engine.program, &message));
     for (const Op& op : engine.program.ops) {
       for (int64_t first = 0; op.kind == OpKind::matmul && first < 3; first++) {
-        const Value& out = operand(engine.program, op, 3);
+        const Value& out = operand(engine.program, op, 4);
         std::fill_n(out.f32(), out.elements, -7.0f);
         engine.rowShares.reset(3);
         kMatmulOperation.run(engine, op, {first, 3, 0});
-        CHECK(differing(memory, expected) == 0);
+        if (!CHECK(differing(memory, expected) == 0)) printf("  %s, %#x\n", level.name, op.flags);
       }
     }
   });
@@ -306,7 +306,7 @@ void interruptions() {
   product.value({2048, 2048}, 0, 0);
   product.value({2048, 2048}, 0, 4u << 22);
   product.value({2048, 2048}, 0, 8u << 22);
-  for (int i = 0; i < 20; i++) product.op(OpKind::matmul, {0, 1, 2, -1, 0});
+  for (int i = 0; i < 20; i++) product.op(OpKind::matmul, {0, 1, 2, -1, -1, 0});
   ProgramWords maps;
   maps.value({1 << 22}, 0, 0);
   maps.value({1 << 22}, 0, 4u << 22);

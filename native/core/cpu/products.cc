@@ -22,7 +22,9 @@ void runBlock(Engine& engine, ProductTask<Element> task, const Piece& piece) {
   task.b += task.packed ? block.columns.from / kPanelColumns * task.strideB
                         : block.columns.from * (task.transposeB ? task.strideB : 1);
   if (task.bias != nullptr) task.bias += block.columns.from;
-  task.out += block.rows.from * task.strideOut + block.columns.from;
+  const int64_t first = block.rows.from * task.strideOut + block.columns.from;
+  task.out += first;
+  if (task.residual != nullptr) task.residual += first;
   task.m = block.rows.size();
   task.n = block.columns.size();
   task.packA = engine.workspace.packA(piece.lane);
@@ -36,7 +38,7 @@ ProductTask<Element> matmulTask(const Engine& engine, const Op& op) {
   const DecodedProgram& program = engine.program;
   const Value& a = operand(program, op, 0);
   const Value& b = operand(program, op, 1);
-  const Value& out = operand(program, op, 3);
+  const Value& out = operand(program, op, 4);
   const bool transposeA = (op.flags & kTransposeA) != 0;
   const bool packed = (op.flags & kPacked) != 0;
   return {
@@ -57,6 +59,7 @@ ProductTask<Element> matmulTask(const Engine& engine, const Op& op) {
       .packB = nullptr,
       .poll = {},
       .packed = packed,
+      .residual = op.operands[3] == -1 ? nullptr : operand(program, op, 3).f32(),
   };
 }
 

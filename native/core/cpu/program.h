@@ -13,7 +13,8 @@
 //              0, 0, 0
 //              sizes   kMaxRank words, outermost first; 1 from rank on
 //   operations, in execution order: kind, words of this operation, then the fields
-//     matmul               a, b, out, bias or -1, flags (MatmulFlag)
+//     matmul               a, b, out, bias or -1, residual or -1, flags (MatmulFlag)
+//                          a residual has the shape of out and is added last; of f32 factors only
 //     pack                 b, out, transposeB (0 or 1)
 //     batchMatmul          a, b, out, flags (kTransposeA, kTransposeB)
 //     shardMatmul          a, b, out, sum (0 or 1), edge count, edges
@@ -67,7 +68,7 @@
 namespace ganglion::cpu {
 
 inline constexpr int32_t kMagic = 0x47505247;
-inline constexpr int32_t kVersion = 12;
+inline constexpr int32_t kVersion = 13;
 inline constexpr int32_t kHeaderWords = 8;
 inline constexpr int32_t kValueWords = 16;
 inline constexpr int32_t kMaxRank = 8;

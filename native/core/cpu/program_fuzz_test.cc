@@ -23,7 +23,7 @@ std::vector<int32_t> network() {
   p.value({3, 2}, 0, 512);
   p.value({4}, 0, 1008, kI32);
   p.value({2}, 0, 192);
-  p.op(OpKind::matmul, {0, 1, 4, 2, kRelu});
+  p.op(OpKind::matmul, {0, 1, 4, 2, -1, kRelu});
   p.op(OpKind::softmaxCrossEntropy, {4, 3, 5, 6, 1, 7, 0});
   p.op(OpKind::shardMatmul, {0, 6, 7, 0, 3, 0, 2, 4});
   p.op(OpKind::map, {2, 1, 1, 3, 3, 1, -1, 8, 11, 9, floatWord(0.5f), 2, 4, 0, 1, 0, 0, 1, 0,
@@ -89,7 +89,7 @@ std::vector<int32_t> others() {
   p.op(OpKind::uniform, {indices, drawn, 7, 9, 11});
   p.op(OpKind::cast, {sums, left});
   p.op(OpKind::cast, {total, right});
-  p.op(OpKind::matmul, {left, right, columns, -1, 0});
+  p.op(OpKind::matmul, {left, right, columns, -1, -1, 0});
   p.op(OpKind::sgd, {sums, total, largest, hyper, next[0], next[1]});
   p.op(OpKind::adamw, {sums, total, largest, second, adamHyper, next[0], next[1], next[2]});
   return p.words();

@@ -27,7 +27,7 @@ void headers() {
   refuses(words, "the words are no program: magic is 0x1");
   words[0] = kMagic;
   words[1] = kVersion + 1;
-  refuses(words, "format 13, known is 12");
+  refuses(words, "format 14, known is 13");
   words[1] = kVersion;
   words[2] = -1;
   refuses(words, "-1 values, the limit is 65536");
@@ -117,12 +117,14 @@ void dtypes() {
           "operation 0 (uniform): out of rank 0, it needs a first axis");
   refuses(ofDtypes(OpKind::cast, {{2}, {3}}, {kBool, kF32}, {0, 1}),
           "operation 0 (cast): value 1: size 3 of axis 0, not 2");
-  refuses(ofDtypes(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {kBf16, kF32, kF32}, {0, 1, 2, -1, 0}),
+  refuses(ofDtypes(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {kBf16, kF32, kF32},
+                   {0, 1, 2, -1, -1, 0}),
           "operation 0 (matmul): value 1: dtype 0, not 3");
-  refuses(ofDtypes(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {kF16, kF16, kF32}, {0, 1, 2, -1, 0}),
+  refuses(ofDtypes(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {kF16, kF16, kF32},
+                   {0, 1, 2, -1, -1, 0}),
           "operation 0 (matmul): value 0: dtype 4 and rank 2, needed are rows of f32");
   refuses(ofDtypes(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {kBf16, kBf16, kBf16},
-                   {0, 1, 2, -1, 0}),
+                   {0, 1, 2, -1, -1, 0}),
           "operation 0 (matmul): value 2: dtype 3, not 0");
   refuses(oneValue({2}, 0, 1, kBf16), "value 0: byte offset 1 is not a multiple of 2");
 }
@@ -134,13 +136,17 @@ void operations() {
   refuses(oneOp(OpKind::argmax, {{2, 1}, {2}}, {0, 1, 0}),
           "operation 0 (argmax): 5 words, it has 4");
   refuses(oneOp(static_cast<OpKind>(99), {}, {}), "operation 0 (?): unknown kind 99");
-  refuses(oneOp(OpKind::matmul, {{2, 3}, {2, 3}, {2, 3}}, {0, 1, 2, -1, 0}),
+  refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}, {1, 2}}, {0, 1, 2, -1, 3, 0}),
+          "operation 0 (matmul): value 3: size 1 of axis 0, not 2");
+  refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {0, 1, 2, -1, 2, 0}),
+          "operation 0 (matmul): output 2 shares memory with value 2");
+  refuses(oneOp(OpKind::matmul, {{2, 3}, {2, 3}, {2, 3}}, {0, 1, 2, -1, -1, 0}),
           "operation 0 (matmul): k is 3 in a and 2 in b");
-  refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {0, 1, 2, -1, 8}),
+  refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {0, 1, 2, -1, -1, 8}),
           "operation 0 (matmul): flags 0x8");
-  refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}, {3}}, {0, 1, 2, 3, 0}),
+  refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}, {3}}, {0, 1, 2, 3, -1, 0}),
           "operation 0 (matmul): value 3: size 3 of axis 0, not 2");
-  refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {0, 1, -1, 2, 0}),
+  refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {0, 1, -1, 2, -1, 0}),
           "operation 0 (matmul): no value -1, there are 3");
   refuses(oneOp(OpKind::shardMatmul, {{3, 2}, {3, 2}, {2, 2, 2}}, {0, 1, 2, 0, 3, 0, 4, 3}),
           "operation 0 (shardMatmul): edge 2 is 3, edges ascend from 0");

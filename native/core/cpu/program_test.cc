@@ -23,7 +23,7 @@ void wholeProgram() {
   const int32_t second = p.value({3, 2}, kPart, 24, kF32, wGradients);
   const int32_t total = p.value({3, 2}, 0, 576);
   const int32_t best = p.value({4}, 0, 640, kI32);
-  p.op(OpKind::matmul, {x, w, logits, b, 0});
+  p.op(OpKind::matmul, {x, w, logits, b, -1, 0});
   p.op(OpKind::softmaxCrossEntropy, {logits, labels, losses, gradient, 0, 0, floatWord(0.25f)});
   p.op(OpKind::shardMatmul, {x, gradient, wGradients, 0, 3, 0, 1, 4});
   p.op(OpKind::shardColumnSum, {gradient, bGradients, 3, 0, 1, 4});

@@ -79,9 +79,9 @@ bool ShapeCheck::matmulShapes() {
   const bool packed = (op_.flags & kPacked) != 0;
   if (packed && (tb || dtype != kBf16)) return refusal_.because("flags %#x", op_.flags);
   if (!(ta ? matrix(0, dtype) : rows(0, dtype, 2))) return false;
-  if (packed && at(3).rank == 0) return refusal_.because("out of rank 0");
+  if (packed && at(4).rank == 0) return refusal_.because("out of rank 0");
   if (!packed && !matrix(1, dtype)) return false;
-  const uint32_t n = packed ? at(3).sizes[at(3).rank - 1] : at(1).sizes[tb ? 0 : 1];
+  const uint32_t n = packed ? at(4).sizes[at(4).rank - 1] : at(1).sizes[tb ? 0 : 1];
   const uint32_t k = ta ? at(0).sizes[0] : at(0).sizes[at(0).rank - 1];
   if (packed) {
     if (!packedShape(1, k, n)) return false;
@@ -94,7 +94,11 @@ bool ShapeCheck::matmulShapes() {
   std::copy_n(at(0).sizes, kMaxRank, out);
   if (ta) out[0] = at(0).sizes[1];
   out[at(0).rank - 1] = n;
-  return shape(3, kF32, at(0).rank, out);
+  if (op_.operands[3] != -1) {
+    if (dtype != kF32) return refusal_.because("a residual with factors of bf16");
+    if (!shape(3, kF32, at(0).rank, out)) return false;
+  }
+  return shape(4, kF32, at(0).rank, out);
 }
 
 bool ShapeCheck::packShapes() {

@@ -15,7 +15,7 @@ export type Slot = number;
  * A program prepared for one device. It owns the memory of its temporaries until it is released.
  */
 export interface Executable {
-  /** As it runs: a backend may have added casts, and their temporaries after the values given. */
+  /** As it runs: a backend may have rewritten operations and temporaries, to the same results. */
   readonly program: Program;
   readonly temporaryBytes: number;
   /** Releasing twice throws GPU_STALE_SLOT. */

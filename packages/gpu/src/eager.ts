@@ -1,11 +1,12 @@
 import { CompiledPrograms } from './compiled-programs.js';
-import type { Backend, DType, Shape, Slot } from './contract.js';
+import type { Backend, DType, Program, Shape, Slot, ValueId } from './contract.js';
 import { castElements, conversionOf } from './cpu/plain-cast.js';
 import { GpuError } from './errors.js';
 import { fuseMaps } from './fuse-maps.js';
 import { byteLength, checkShape, DTYPES, elementCount, formatShape } from './shape.js';
 import { createTape } from './tape.js';
 import type { Tape, Tensor } from './tensor.js';
+import { isContiguous } from './views-in-place.js';
 
 /**
  * Tensors that have their numbers at once: each `run` records a small program, compiles it if none
@@ -15,6 +16,7 @@ import type { Tape, Tensor } from './tensor.js';
  * EAGER-1: a tensor's numbers never change.
  * EAGER-2: a tensor lives until it is freed, its scope ends or its `Eager` is closed; then reading
  *   it is refused. A scope that throws frees all that it made.
+ * EAGER-3: a run that is one reshape shares the memory of its input, until both are freed.
  */
 
 /** A tensor with numbers in a backend's memory. */
@@ -68,6 +70,8 @@ export function createEager(backend: Backend): Eager {
 class EagerTensors implements Eager {
   readonly #backend: Backend;
   readonly #slots = new Map<EagerTensor, Slot>();
+  /** Tensors that have each slot. */
+  readonly #holders = new Map<Slot, number>();
   readonly #compiled: CompiledPrograms;
   /** What each open scope has made, the innermost last. */
   readonly #scopes: Set<EagerTensor>[] = [];
@@ -115,19 +119,12 @@ class EagerTensors implements Eager {
     const unique = [...new Set(results)];
     for (const result of unique) tape.output(result);
     const program = fuseMaps(tape.program());
-    const made = this.#makeAll(unique);
     const bindings: Slot[] = [];
     symbols.forEach(({ id }, index) => (bindings[id] = given[index] as Slot)); // one for each
-    unique.forEach((tensor, index) => {
-      bindings[tensor.id] = this.#slotOf(made[index] as EagerTensor); // one for each
-    });
-    try {
-      // After all memory was taken, which may release programs.
-      this.#backend.launch(this.#compiled.get(program), bindings);
-    } catch (error) {
-      for (const tensor of made) this.free(tensor);
-      throw error;
-    }
+    const shared = bindings[reshapedBy(program) ?? -1];
+    const made = shared === undefined
+      ? this.#launch(program, bindings, unique)
+      : unique.map(({ shape, dtype }) => this.#hold(shared, shape, dtype));
     const found = results.map((result) => made[unique.indexOf(result)]);
     return (Array.isArray(recorded) ? found : found[0]) as EagerOf<Result>;
   }
@@ -164,7 +161,13 @@ class EagerTensors implements Eager {
   }
 
   free(tensor: EagerTensor): void {
-    this.#backend.free(this.#slotOf(tensor));
+    const slot = this.#slotOf(tensor);
+    const others = (this.#holders.get(slot) ?? 0) - 1;
+    if (others > 0) this.#holders.set(slot, others);
+    else {
+      this.#backend.free(slot);
+      this.#holders.delete(slot);
+    }
     this.#slots.delete(tensor);
     for (const scope of this.#scopes) scope.delete(tensor);
   }
@@ -174,11 +177,17 @@ class EagerTensors implements Eager {
     this.#compiled.release();
   }
 
-  /** All of them or none. */
-  #makeAll(tensors: readonly Tensor[]): readonly EagerTensor[] {
+  /** Makes all of the results or none. */
+  #launch(program: Program, bindings: Slot[], results: readonly Tensor[]): readonly EagerTensor[] {
     const made: EagerTensor[] = [];
     try {
-      for (const { shape, dtype } of tensors) made.push(this.#make(shape, dtype));
+      for (const { id, shape, dtype } of results) {
+        const tensor = this.#make(shape, dtype);
+        made.push(tensor);
+        bindings[id] = this.#slotOf(tensor);
+      }
+      // After all memory was taken, which may release programs.
+      this.#backend.launch(this.#compiled.get(program), bindings);
     } catch (error) {
       for (const tensor of made) this.free(tensor);
       throw error;
@@ -189,6 +198,11 @@ class EagerTensors implements Eager {
   #make(shape: Shape, dtype: DType): EagerTensor {
     const sizeBytes = byteLength(shape, dtype);
     const slot = this.#compiled.whenShort(() => this.#backend.allocate(sizeBytes));
+    return this.#hold(slot, shape, dtype);
+  }
+
+  #hold(slot: Slot, shape: Shape, dtype: DType): EagerTensor {
+    this.#holders.set(slot, (this.#holders.get(slot) ?? 0) + 1);
     const tensor = Object.freeze({ shape: Object.freeze([...shape]), dtype });
     this.#slots.set(tensor, slot);
     this.#scopes.at(-1)?.add(tensor);
@@ -201,6 +215,14 @@ class EagerTensors implements Eager {
     const message = `the tensor ${formatShape(tensor.shape)} was freed, or is not of this Eager`;
     throw new GpuError('GPU_STALE_SLOT', message);
   }
+}
+
+/** The value to which a program gives another shape, where it does nothing else. */
+function reshapedBy({ values, ops: [op, second] }: Program): ValueId | undefined {
+  if (op?.kind !== 'view' || second !== undefined || !isContiguous(values, op)) return undefined;
+  const whole = values[op.a]?.part?.of ?? op.a;
+  const [before, after] = [whole, op.out].map((id) => elementCount(values[id]?.shape ?? []));
+  return before === after ? whole : undefined;
 }
 
 function arrayOf(dtype: DType, length: number): Float32Array | Int32Array | Uint8Array {

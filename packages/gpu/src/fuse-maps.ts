@@ -5,7 +5,7 @@ import {
   traceTerms,
 } from './expression.js';
 import { shapeOfMap } from './map-shape.js';
-import { operandsOf } from './operands.js';
+import { readerCounts } from './operands.js';
 import { sameShape } from './shape.js';
 
 /**
@@ -28,16 +28,13 @@ export function fuseMaps(program: Program): Program {
 class Fusing {
   readonly #program: Program;
   /** Operations and parts that read a value. */
-  readonly #readers = new Map<ValueId, number>();
+  readonly #readers: Map<ValueId, number>;
   /** Maps so far by their only result. */
   readonly #maps = new Map<ValueId, MapOp>();
 
   constructor(program: Program) {
     this.#program = program;
-    for (const op of program.ops) {
-      for (const id of new Set(operandsOf(op).reads)) this.#count(id, 1);
-    }
-    for (const { part } of program.values) if (part !== undefined) this.#count(part.of, 1);
+    this.#readers = readerCounts(program);
   }
 
   ops(): readonly Op[] {
@@ -64,7 +61,7 @@ class Fusing {
       // What is left of the inputs may say less of the rows.
       if (joined === undefined || !sameShape(this.#shapeOf(joined), this.#shapeOf(op))) continue;
       kept.delete(before);
-      for (const both of op.inputs) if (before.inputs.includes(both)) this.#count(both, -1);
+      for (const both of op.inputs) if (before.inputs.includes(both)) this.#dropReader(both);
       return this.#fuse(joined, kept);
     }
     return op;
@@ -83,8 +80,8 @@ class Fusing {
     return this.#program.values[id] as Program['values'][number]; // the program is valid
   }
 
-  #count(id: ValueId, change: 1 | -1): void {
-    this.#readers.set(id, (this.#readers.get(id) ?? 0) + change);
+  #dropReader(id: ValueId): void {
+    this.#readers.set(id, (this.#readers.get(id) ?? 0) - 1);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Op, ValueId } from './contract.js';
+import type { Op, Program, ValueId } from './contract.js';
 
 /**
  * Which values an operation reads and writes: the one place that knows the fields of every kind.
@@ -7,6 +7,9 @@ export interface Operands {
   readonly reads: readonly ValueId[];
   readonly writes: readonly ValueId[];
 }
+
+/** As native kernels have it: `residual`, of the shape of out, is added after the activation. */
+export type ResidualProduct = Extract<Op, { kind: 'matmul' }> & { readonly residual?: ValueId };
 
 /** Every kind of operation, in the order of the contract. */
 export const OP_KINDS: readonly Op['kind'][] = Object.freeze([
@@ -39,12 +42,21 @@ export const OP_KINDS: readonly Op['kind'][] = Object.freeze([
   'adamw',
 ] as const);
 
+/** How many operations and parts read each value that is read. */
+export function readerCounts({ values, ops }: Program): Map<ValueId, number> {
+  const counts = new Map<ValueId, number>();
+  const reads = ops.flatMap((op) => [...new Set(operandsOf(op).reads)]);
+  const wholes = values.flatMap(({ part }) => part?.of ?? []);
+  for (const id of [...reads, ...wholes]) counts.set(id, (counts.get(id) ?? 0) + 1);
+  return counts;
+}
+
 /** Operands in the order in which the operation's fields name them. */
 export function operandsOf(op: Op): Operands {
   switch (op.kind) {
     case 'matmul': {
-      const reads = op.bias === undefined ? [op.a, op.b] : [op.a, op.b, op.bias];
-      return { reads, writes: [op.out] };
+      const { a, b, bias, residual }: ResidualProduct = op;
+      return { reads: [a, b, bias, residual].filter((id) => id !== undefined), writes: [op.out] };
     }
     case 'pack':
       return { reads: [op.b], writes: [op.out] };

@@ -5,8 +5,8 @@ import type { Tape, Tensor, ViewOf } from './tensor.js';
 import { stridesOf } from './view.js';
 
 /**
- * The usual views of tensors, each a copy; `pad` along axis 0 takes three. In a segment axis 0 is
- * the batch, and stays where it is.
+ * The usual views of tensors. views-in-place.ts says which are no copies on the cpu; `pad` along
+ * axis 0 takes three. In a segment axis 0 is the batch, and stays where it is.
  */
 
 /** What these record with: a tape or the builder of a segment. */

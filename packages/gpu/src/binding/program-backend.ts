@@ -29,7 +29,7 @@ export interface BackendParts<Name extends string, M extends Place> {
   /** Ranges were checked. */
   write(memory: M, bytes: Uint8Array, offsetBytes: number): void;
   read(memory: M, into: Uint8Array, offsetBytes: number): void;
-  /** A validated program as runners take it: the same values, then more temporaries. */
+  /** A validated program as runners take it: values keep their numbers, and the same are bound. */
   rewrite?(program: Program): Program;
   /** @param program validated. */
   createRunner(program: Program): Runner<M>;

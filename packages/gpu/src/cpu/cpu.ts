@@ -12,6 +12,8 @@ import { hostBytes } from '../host-bytes.js';
 import { OP_KINDS } from '../operands.js';
 import { widenFactors } from '../precision.js';
 import { DTYPES } from '../shape.js';
+import { viewsInPlace } from '../views-in-place.js';
+import { fuseResiduals } from './fuse-residuals.js';
 import { createNativeRunner } from './native-runner.js';
 import type { CpuOptions, ResolvedCpuOptions } from './options.js';
 import { resolveCpuOptions } from './options.js';
@@ -63,7 +65,10 @@ function partsOf(
     write: ({ bytes }, from, offsetBytes) => bytes.set(from, offsetBytes),
     read: ({ bytes }, into, offsetBytes) =>
       into.set(bytes.subarray(offsetBytes, offsetBytes + into.byteLength)),
-    rewrite: widenFactors,
+    rewrite: (program) => {
+      const widened = widenFactors(viewsInPlace(program));
+      return kernels === undefined ? widened : fuseResiduals(widened);
+    },
     createRunner: (program: Program): CpuRunner =>
       kernels === undefined
         ? createPlainRunner(program, plain)

@@ -1,6 +1,7 @@
 import type { AttentionFields, ConvolutionOp, DType, Op, Program, ValueId } from '../contract.js';
 import { GpuError } from '../errors.js';
 import { readsRows } from '../expression.js';
+import type { ResidualProduct } from '../operands.js';
 import { ELEMENT_BYTES } from '../shape.js';
 import type { View } from '../view.js';
 import type { StripFunction } from './map-schedule.js';
@@ -36,7 +37,7 @@ interface NativeFormat {
 /** The numbers of the format. native-program.test.ts compares them with program.h. */
 export const NATIVE_FORMAT: NativeFormat = Object.freeze({
   magic: 0x47505247,
-  version: 12,
+  version: 13,
   headerWords: 8,
   valueWords: 16,
   maxRank: 8,
@@ -167,7 +168,8 @@ function fieldsOf(program: Program, op: Op): readonly number[] {
     case 'matmul': {
       const flags = matmulFlags(op.transposeA, op.transposeB, op.activation === 'relu');
       const packed = op.packed === true ? NATIVE_FORMAT.matmulFlags.packed : 0;
-      return [op.a, op.b, op.out, op.bias ?? NONE, flags | packed];
+      const { bias = NONE, residual = NONE }: ResidualProduct = op;
+      return [op.a, op.b, op.out, bias, residual, flags | packed];
     }
     case 'pack':
       return [op.b, op.out, Number(op.transposeB)];

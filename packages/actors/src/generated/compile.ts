@@ -16,6 +16,21 @@ export interface GeneratedMemory {
 
 /** Texts so far. Of equal ones V8 makes one code, in which nothing enclosed is a constant. */
 let compiledCount = 0;
+/** Later systems of an isolate share code: a simulation starts thousands, and each does little. */
+const SPECIALIZED_MAX = 8;
+const specialized = new WeakSet<ArrayBufferLike>();
+let specializedCount = 0;
+
+/** Makes a text unlike all others, for the first systems. */
+function markFor(memory: ArrayBufferLike): string {
+  if (!specialized.has(memory)) {
+    if (specializedCount === SPECIALIZED_MAX) return '';
+    specializedCount += 1;
+    specialized.add(memory);
+  }
+  compiledCount += 1;
+  return `// ${compiledCount}`;
+}
 
 /** The function or class that `text` returns; it sees the memory's arrays and `names`. */
 export function compileIn<T>(
@@ -24,8 +39,7 @@ export function compileIn<T>(
   text: string,
 ): T {
   const all = { words, longs, floats, doubles, bytes, ...names };
-  compiledCount += 1;
-  const body = `'use strict'; ${text} // ${compiledCount}`;
+  const body = `'use strict'; ${text} ${markFor(words.buffer)}`;
   // Names and text come from declarations that layoutFields has checked.
   return new Function(...Object.keys(all), body)(...Object.values(all)) as T;
 }

@@ -41,6 +41,10 @@ export class Activations {
     this.blocks = thread.mail.blocks;
   }
 
+  get count(): number {
+    return this.byActor.size;
+  }
+
   of(index: number): Activation | undefined {
     return this.byActor.get(index);
   }

@@ -85,6 +85,11 @@ export class Lives {
     });
   }
 
+  /** True while a handler, an init or a terminate of this worker has begun and not ended. */
+  get isAwaiting(): boolean {
+    return this.activations.count > 0;
+  }
+
   /** The `self` of an isolate-state actor that runs. */
   instance(block: number): ActorSelf {
     return this.instances.of(block);

@@ -15,8 +15,8 @@ const STEP_MESSAGES = 512;
 const YIELD_MESSAGES = 10_000;
 const YIELD_MS = 1;
 const SPIN_MS = 0.05;
-/** Looks for work between two looks at the clock. */
-const LOOKS = 8;
+/** Looks for work between two looks at the clock: about a microsecond. */
+const LOOKS = 512;
 const SEQUENCE = ThreadBlock.word.turnSequence;
 
 /** Who may spin: while not more threads are awake than CPUs. */
@@ -44,7 +44,7 @@ export class WorkerLoop {
   /** Runs until `stop`. */
   async run(): Promise<void> {
     const { words, mail } = this.thread;
-    const { clock } = this.scheduler;
+    const { clock, lives } = this.scheduler;
     const sequence = mail.threadBlock + SEQUENCE;
     let sinceYield = 0;
     let yieldedMs = clock.look();
@@ -56,8 +56,8 @@ export class WorkerLoop {
       const nowMs = clock.pass();
       this.scheduler.stealing.share(nowMs);
       if (handled === 0 && this.scheduler.idle) {
-        // What the replies of this step settled goes on first.
-        await Promise.resolve();
+        // What the replies of this step settled goes on first, however many awaits deep.
+        await (lives.isAwaiting ? tick() : Promise.resolve());
         if (!this.scheduler.idle) continue;
         const idleMs = clock.look();
         this.scheduler.stealing.ask(idleMs);
@@ -86,6 +86,9 @@ export class WorkerLoop {
       } else {
         // Handlers that wait for a reply of this thread go on here; a microtask costs 41 ns.
         await Promise.resolve();
+        // The way to `spinsToWork` is longer than another worker takes for its answer.
+        if (this.scheduler.idle && !lives.isAwaiting && this.spin.mayIdleSpin())
+          this.sleeper.glance(LOOKS);
       }
     }
   }
@@ -101,7 +104,7 @@ export class WorkerLoop {
     if (!this.spin.mayIdleSpin()) return false;
     const untilMs = nowMs + SPIN_MS;
     do {
-      for (let look = 0; look < LOOKS; look++) if (this.sleeper.hasWork) return true;
+      if (this.sleeper.glance(LOOKS)) return true;
     } while (this.thread.clock.monotonicMs() < untilMs);
     return false;
   }

@@ -34,7 +34,7 @@ export const MessageSlot = struct(320, {
   askThread: 'u32',
   /**
    * The asking thread's name for the ask; of a timer's message: its record; of a returned letter:
-   * the index of the message.
+   * the index of the message; of a tell: a jump pointer (JUMP-1), or 0.
    */
   askTicket: 'u32',
   /** The slot that an ask's reply uses; 0 for a tell; of a returned letter: 1 + behaviour, or 0. */

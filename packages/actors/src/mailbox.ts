@@ -24,6 +24,7 @@ import { atomicsOf, createReturnStacks, STACK_CLOSED } from '@ganglion/memory';
 import type { ReturnStacks, SlotPoolThread, WordAtomics } from '@ganglion/memory';
 import { indexOfId } from './actor-id.js';
 import { ActorsError } from './errors.js';
+import { JumpPointers } from './jump-pointers.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import type { SystemMemory } from './memory.js';
 import { Notices } from './notices.js';
@@ -49,6 +50,7 @@ const PAYLOAD_BYTES = MessageSlot.plain.payloadBytes;
 const TO_LOW = MessageSlot.plain.toLow;
 const MESSAGE = MessageSlot.plain.message;
 const ASK_THREAD = MessageSlot.plain.askThread;
+const ASK_TICKET = MessageSlot.plain.askTicket;
 const REPLY_SLOT = MessageSlot.plain.replySlot;
 
 const THREAD_WORDS = ThreadBlock.size / 4;
@@ -81,6 +83,7 @@ export class Mailboxes {
   private readonly slotStacks: ReturnStacks;
   private readonly describe: (low: number) => string;
   readonly stamp: Stamp;
+  readonly jumps: JumpPointers;
 
   constructor(
     memory: SystemMemory,
@@ -109,6 +112,7 @@ export class Mailboxes {
       strideWords: SLOT_WORDS,
     });
     this.describe = describe;
+    this.jumps = new JumpPointers(this.words, this.slotBase);
     const lives = this.words[this.threadBlock + ThreadBlock.word.lives];
     this.stamp = new Stamp({ words: this.words, node: memory.node, thread, lives });
   }
@@ -138,6 +142,7 @@ export class Mailboxes {
     words[at + PAYLOAD_BYTES] = payloadBytes;
     words[at + MESSAGE] = message;
     words[at + ASK_THREAD] = 0;
+    words[at + ASK_TICKET] = local ? 0 : this.jumps.next(low, slot);
     words[at + REPLY_SLOT] = 0;
     words[at + TO_LOW + 1] = high;
     this.stamp.write(at);
@@ -226,6 +231,8 @@ export class Mailboxes {
     if (newest === 0) return;
     const refilling = this.threadBlock + REFILLING;
     this.words[refilling] = newest;
+    // The pointer of a single message names one that was handled, and is in use again.
+    if (this.slotStacks.next(newest) !== 0) this.jumps.prefetch(newest);
     this.appendList(block, this.slotStacks.inOrder(newest), newest);
     this.words[refilling] = 0;
   }

@@ -295,7 +295,7 @@ class ThreadEnd implements SlotPoolThread {
     const words = this.words;
     let list = this.list[0];
     if (list >= CHUNK_BITS) {
-      if (this.kept.length === this.memory.keep) this.exchangeOldest(list);
+      if (this.kept.length === this.memory.keep) this.share(list);
       else this.kept.push(list);
       list = 0;
     }
@@ -304,14 +304,11 @@ class ThreadEnd implements SlotPoolThread {
     this.list[0] = slot | ((list & ~SLOT_MASK) + ONE);
   }
 
-  /** Gives the chunk that was kept longest to the others: its slots are in no cache any more. */
-  private exchangeOldest(list: number): void {
-    const kept = this.kept;
+  /** Gives the newest chunk to the others, so that few slots go round, and few lines of tables. */
+  private share(list: number): void {
     this.passed();
-    putChunk(this.memory, kept[0]);
+    putChunk(this.memory, list);
     this.passed();
-    for (let at = 1; at < kept.length; at++) kept[at - 1] = kept[at];
-    kept[kept.length - 1] = list;
   }
 
   private refill(): number {

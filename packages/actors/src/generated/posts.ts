@@ -55,6 +55,7 @@ export function remotePost(mail: Mailboxes, posted: Posted, otherwise: string): 
       return ${otherwise};
     mail.openRemote(low, block);
     ${slotOf(mail, posted)}
+    words[header + ${slot.askTicket}] = mail.jumps.next(low, slot);
     if (!mail.sendRemote(low, ${indexIn(mail, 'low')}, block, slot))
       throw scope.takeBack(low, slot);`;
 }

@@ -4,6 +4,7 @@ import { settleDebts } from './mail-account.js';
 import type { Doubt } from './protocol.js';
 import { restoreRelations } from './relation-survey.js';
 import { refuseRequest } from './reply.js';
+import { isOfSuccessor } from './stamp.js';
 import type { ActorThread } from './thread.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
@@ -16,11 +17,12 @@ const { next, toLow, toHigh } = MessageSlot.plain;
  * Refuses the message that was under way, if it did not arrive, and counts credits and relations
  * anew. The caller has handled what was announced, and looks at the actor after.
  */
-export function settleDoubt(thread: ActorThread, { dead, actor, slot }: Doubt): void {
+export function settleDoubt(thread: ActorThread, doubt: Doubt): void {
+  const { dead, actor, slot } = doubt;
   const { words, mail } = thread;
   const block = mail.blocks + actor * BLOCK_WORDS;
   // Not queued: its sender has ended in the midst of it, and may have sent a later one since.
-  if (slot !== 0 && isDropped(thread, block, slot, dead))
+  if (slot !== 0 && isDropped(thread, block, doubt))
     refuseRequest(thread, slot, 'ACTORS_EXITED', 'was not sent to the end', 'workerLost');
   for (let tries = 0; tries < SETTLE_TRIES; tries++) if (settleDebts(thread, actor, block)) break;
   mail.notices.clearDropped(actor, dead);
@@ -31,7 +33,8 @@ export function settleDoubt(thread: ActorThread, { dead, actor, slot }: Doubt): 
 }
 
 /** True for a whole message to this very actor that is in nobody's hands. */
-function isDropped(thread: ActorThread, block: number, slot: number, dead: number): boolean {
+function isDropped(thread: ActorThread, block: number, doubt: Doubt): boolean {
+  const { dead, slot } = doubt;
   const { words, mail } = thread;
   const { slots } = thread.memory;
   const at = mail.slotBase + slot * SLOT_WORDS;
@@ -39,7 +42,8 @@ function isDropped(thread: ActorThread, block: number, slot: number, dead: numbe
     slots.isTaken(slot) &&
     slots.holder(slot) === dead &&
     words[at + toLow] === words[block + word.idLow] &&
-    words[at + toHigh] === words[block + word.idHigh];
+    words[at + toHigh] === words[block + word.idHigh] &&
+    !isOfSuccessor(words, at, doubt);
   return isMessage && words[block + plain.activation] !== slot && !isQueued(thread, block, slot);
 }
 

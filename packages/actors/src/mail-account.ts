@@ -23,7 +23,7 @@ export function settleDebts(thread: ActorThread, index: number, block: number): 
 }
 
 /** True while a living thread sends to the actor (SENDING-1). */
-function isUnderWay({ words, memory, index: own }: ActorThread, actor: number): boolean {
+export function isUnderWay({ words, memory, index: own }: ActorThread, actor: number): boolean {
   const { threads } = memory.region.plan.sections;
   for (let thread = 0; thread < threads.count; thread++) {
     const at = threads.word + thread * THREAD_WORDS;

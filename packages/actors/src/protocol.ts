@@ -64,6 +64,8 @@ export interface WorkerDeath {
 /** What a thread that died was sending to an actor, or telling it (SENDING-1). */
 export interface Doubt {
   readonly dead: number;
+  /** Threads that have had that index, the dead one last. */
+  readonly lives: number;
   /** Index of the actor, or 0. */
   readonly actor: number;
   readonly slot: number;

@@ -24,6 +24,7 @@ import type { CompiledMessage } from './program.js';
 import { beginReply, isUnsent } from './reply-in-doubt.js';
 import { checkedResult, readResult, writeResult } from './result-field.js';
 import { isLetter, returnLetter } from './returned-letters.js';
+import { isOfSuccessor } from './stamp.js';
 import type { ActorThread } from './thread.js';
 import { UnknownBehaviours } from './unknown-behaviours.js';
 import { nameBlock, payloadIn } from './value-message.js';
@@ -203,7 +204,8 @@ export function refuseRequest(
 /**
  * Gives back a whole message that a thread died with, if its actor has ended: nobody else will.
  */
-export function refuseLost(thread: ActorThread, { dead, actor, slot }: Doubt): void {
+export function refuseLost(thread: ActorThread, doubt: Doubt): void {
+  const { dead, actor, slot } = doubt;
   const { words, memory, mail } = thread;
   const at = thread.payloadWord(slot) - INLINE_WORD;
   const block = mail.blocks + actor * BLOCK_WORDS;
@@ -212,7 +214,8 @@ export function refuseLost(thread: ActorThread, { dead, actor, slot }: Doubt): v
     memory.slots.isTaken(slot) &&
     memory.slots.holder(slot) === dead &&
     indexOfId(words[at + TO_LOW]) === actor &&
-    words[at + TO_LOW] !== Atomics.load(words, block + ActorBlock.word.idLow);
+    words[at + TO_LOW] !== Atomics.load(words, block + ActorBlock.word.idLow) &&
+    !isOfSuccessor(words, at, doubt);
   if (isLost) refuseRequest(thread, slot, 'ACTORS_EXITED', 'has ended', 'waiting');
 }
 

@@ -5,6 +5,7 @@
  *   a successor's is ahead of all that the dead thread can have used.
  */
 import { MessageSlot } from './layouts.js';
+import type { Doubt } from './protocol.js';
 
 const FIRST = MessageSlot.offset.timestamp / 4;
 const WORDS = MessageSlot.plain.toLow - FIRST;
@@ -15,6 +16,12 @@ const FROM_HIGH = MessageSlot.plain.fromHigh - FIRST;
 const LOW_RANGE = 2 ** 32;
 /** 2^32 × this many messages, of one thread before another has its index. */
 const SEQUENCES_A_LIFE = 2 ** 16;
+
+/** True if the message at word `at` is of a successor of the thread that left a doubt. */
+export function isOfSuccessor(words: Int32Array, at: number, { dead, lives }: Doubt): boolean {
+  const since = (words[at + MessageSlot.plain.idSequenceHigh] - lives * SEQUENCES_A_LIFE) | 0;
+  return words[at + MessageSlot.plain.idThread] === dead && since >= 0;
+}
 
 /** Whose stamp it is. */
 export interface StampParts {

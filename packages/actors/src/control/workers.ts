@@ -236,10 +236,10 @@ export class Workers {
     const dead = workerThread(worker, this.#count);
     this.#tellAsker(replyInDoubt(memory, dead));
     const at = memory.region.plan.sections.threads.word + dead * THREAD_WORDS;
-    Atomics.add(words, at + ThreadBlock.word.lives, 1);
+    const lives = 1 + Atomics.add(words, at + ThreadBlock.word.lives, 1);
     Atomics.store(words, at + ThreadBlock.word.dead, 1);
     const actor = Atomics.load(words, at + ThreadBlock.word.sendActor);
-    return { dead, actor, slot: Atomics.load(words, at + ThreadBlock.word.sendSlot) };
+    return { dead, lives, actor, slot: Atomics.load(words, at + ThreadBlock.word.sendSlot) };
   }
 
   /** See WORKERS-3. */

@@ -5,6 +5,7 @@
  */
 import { settleDoubt } from '../doubt.js';
 import { ActorBlock } from '../layouts.js';
+import { isUnderWay } from '../mail-account.js';
 import { Phase } from '../phases.js';
 import type { Doubt } from '../protocol.js';
 import type { ActorThread } from '../thread.js';
@@ -13,7 +14,7 @@ import type { Scheduler } from './scheduler.js';
 const BLOCK_WORDS = ActorBlock.size / 4;
 const { word } = ActorBlock;
 
-/** False if the actor is not this worker's. */
+/** False if the actor is not this worker's, or not yet. */
 export function lookAfter(thread: ActorThread, scheduler: Scheduler, doubt: Doubt): boolean {
   const { words, mail } = thread;
   const { actor } = doubt;
@@ -22,9 +23,12 @@ export function lookAfter(thread: ActorThread, scheduler: Scheduler, doubt: Doub
   scheduler.drainReady();
   const owner = Atomics.load(words, block + word.owner);
   const isHeir = owner === 0 && Atomics.load(words, block + word.heir) === thread.index;
-  if (isHeir && Atomics.load(words, block + word.phase) !== Phase.free)
-    scheduler.stealing.take(actor);
-  else if (owner !== thread.index) return false;
+  if (isHeir && Atomics.load(words, block + word.phase) !== Phase.free) {
+    // A giver that lives pushes the actor itself, and has done so when it is under way no more.
+    if (isUnderWay(thread, actor)) return false;
+    scheduler.stealing.takeHanded();
+    if (Atomics.load(words, block + word.owner) === 0) scheduler.stealing.take(actor);
+  } else if (owner !== thread.index) return false;
   settleDoubt(thread, doubt);
   scheduler.lookAt(actor);
   return true;

@@ -14,22 +14,18 @@ export interface GeneratedMemory {
   readonly bytes: Uint8Array;
 }
 
-/** Texts so far. Of equal ones V8 makes one code, in which nothing enclosed is a constant. */
-let compiledCount = 0;
-/** Later systems of an isolate share code: a simulation starts thousands, and each does little. */
-const SPECIALIZED_MAX = 8;
-const specialized = new WeakSet<ArrayBufferLike>();
-let specializedCount = 0;
+/** How often each text was compiled over a memory. */
+const repeats = new WeakMap<Int32Array, Map<string, number>>();
 
-/** Makes a text unlike all others, for the first systems. */
-function markFor(memory: ArrayBufferLike): string {
-  if (!specialized.has(memory)) {
-    if (specializedCount === SPECIALIZED_MAX) return '';
-    specializedCount += 1;
-    specialized.add(memory);
-  }
-  compiledCount += 1;
-  return `// ${compiledCount}`;
+/**
+ * The text, unlike all others of its system: of equal ones V8 makes one code, in which nothing
+ * enclosed is a constant. Systems do share code, which a simulation of thousands needs.
+ */
+function unique(words: Int32Array, text: string): string {
+  const counts = repeats.get(words) ?? new Map<string, number>();
+  const count = counts.get(text) ?? 0;
+  repeats.set(words, counts.set(text, count + 1));
+  return `${text} // ${count}`;
 }
 
 /** The function or class that `text` returns; it sees the memory's arrays and `names`. */
@@ -39,7 +35,7 @@ export function compileIn<T>(
   text: string,
 ): T {
   const all = { words, longs, floats, doubles, bytes, ...names };
-  const body = `'use strict'; ${text} ${markFor(words.buffer)}`;
+  const body = `'use strict'; ${unique(words, text)}`;
   // Names and text come from declarations that layoutFields has checked.
   return new Function(...Object.keys(all), body)(...Object.values(all)) as T;
 }

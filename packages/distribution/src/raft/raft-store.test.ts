@@ -136,6 +136,30 @@ it('RAFT-STORE-2: what is saved while a snapshot is written survives a crash', a
   expect([...snapshots]).toEqual(expect.arrayContaining([0, 2, 3]));
 });
 
+it('saves get 16 MiB ahead of a snapshot that is slow, and then wait for it', async () => {
+  const { timers, run } = virtualTime();
+  const mebibyte = new Uint8Array(2 ** 20);
+  const storage = memoryStorage({ logBufferBytesMax: 17 * mebibyte.length });
+  const store = await open(storage);
+  const openLog = storage.openLog.bind(storage);
+  storage.openLog = async (name) => {
+    await new Promise<void>((resolve) => timers.after(100, resolve));
+    return openLog(name);
+  };
+  await store.save(readyWith({ entries: [command(1, 1)] }));
+  const compacted = store.compact({ index: 1, term: 1, configuration, data: data('') });
+  const saved = (async () => {
+    for (let index = 2; index <= 19; index += 1) {
+      const entry: Entry = { index, term: 1, kind: 'command', data: mebibyte };
+      await store.save(readyWith({ entries: [entry] }));
+    }
+  })();
+  await run(50);
+  const ahead = store.stored.entries.length;
+  await Promise.all([compacted, saved, run(100)]);
+  expect([ahead, store.stored.entries.length]).toEqual([16, 18]);
+});
+
 it('a file that no node has written is refused in one sentence', async () => {
   const storage = memoryStorage();
   await storage.replace('raft/snapshot', data('something else'));

@@ -47,6 +47,8 @@ export interface RaftStoreOptions {
 
 /** Of entries in one record. */
 const RECORD_BYTES_MAX = 1_048_576;
+/** Of entries that are saved while a snapshot is written; later ones wait for it. */
+const AHEAD_BYTES_MAX = 16 * 1_048_576;
 
 /** See the file's header. One user at a time. */
 export class RaftStore {
@@ -56,6 +58,8 @@ export class RaftStore {
   /** The log of the snapshot that is being written. */
   #nextLog: Log | undefined;
   #compaction: Promise<void> | undefined;
+  /** Of entries since the compaction began. */
+  #aheadBytes = 0;
   #generation: number;
   #hardState: HardState;
   #snapshot: Snapshot;
@@ -112,6 +116,10 @@ export class RaftStore {
       return;
     }
     if (hardState === undefined && entries.length === 0) return;
+    if (this.#compaction !== undefined) {
+      for (const entry of entries) this.#aheadBytes += sizeOf(entry);
+      if (this.#aheadBytes > AHEAD_BYTES_MAX) await this.#compaction;
+    }
     this.#note({ hardState, entries });
     const written = this.#write(this.#log, { hardState, entries });
     if (this.#nextLog === undefined) await written;
@@ -127,8 +135,10 @@ export class RaftStore {
     this.#snapshot = snapshot;
     const kept = this.#entries.findIndex(({ index }) => index > snapshot.index);
     this.#entries.splice(0, kept < 0 ? this.#entries.length : kept);
+    this.#aheadBytes = 0;
     this.#compaction = this.#beginLog();
     await this.#compaction;
+    this.#compaction = undefined;
   }
 
   async close(): Promise<void> {

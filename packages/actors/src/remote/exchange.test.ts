@@ -27,6 +27,18 @@ test('what a full link refused goes out when it has room again', async () => {
   expect(tells.map(({ payload }) => payload[0])).toEqual([1, 2]);
 });
 
+test('so does the refusal of an ask that came while the control thread was awake', async () => {
+  const { link, system } = near();
+  await system.settle();
+  link.isFull = true;
+  link.receive(FrameKind.ask, { low: 9, high: 1 << 16, number: 1, detail: 1 });
+  await system.settle();
+  link.isFull = false;
+  await system.time.run(100);
+  await system.settle();
+  expect(link.last(FrameKind.reply)).toMatchObject({ number: 1 });
+});
+
 test('an answer that comes after its ask has failed answers no later one', async () => {
   const node = near({ slots: 300 });
   const { link, system } = node;

@@ -206,7 +206,7 @@ export class Exchange {
     if (state !== 'alive') this.#outgoing.failAsked(peer);
     this.clusterActors.changed(peer);
     if (state === 'gone') this.#forget(peer);
-    this.#parts.wake();
+    this.#looks.request();
   }
 
   #forget(peer: Peer): void {
@@ -301,7 +301,7 @@ export class Exchange {
     this.#attachments.free(parcel.attachment);
     this.#peers.flush();
     this.#parts.poller?.found();
-    if (this.isBusy || this.#waits) this.#parts.wake();
+    if (this.isBusy || this.#waits) this.#looks.request();
   }
 
   #each(parcel: Parcel, node: string, handle: (frame: FrameReader) => void): void {
@@ -377,7 +377,7 @@ export class Exchange {
   #returned(to: string, parcel: Parcel, cause: 'notDelivered' | 'unknown'): void {
     this.#each(parcel, to, (frame) => this.#undo(to, frame, cause));
     this.#attachments.free(parcel.attachment);
-    this.#parts.wake();
+    this.#looks.request();
   }
 
   #undo(to: string, frame: Frame, cause: 'notDelivered' | 'unknown'): void {

@@ -20,14 +20,19 @@ export class Looks {
     return this.#isDue;
   }
 
+  /** Has the thread look soon. A wake-up alone is lost on one that polls. */
+  request(): void {
+    this.#isDue = true;
+    this.#wake();
+  }
+
   /** This is a look; there is another LOOK_MS after it if something still waits. */
   done(waits: boolean): void {
     this.#isDue = false;
     if (!waits || this.#next !== undefined) return;
     this.#next = this.#timers.after(LOOK_MS, () => {
       this.#next = undefined;
-      this.#isDue = true;
-      this.#wake();
+      this.request();
     });
   }
 

@@ -80,8 +80,9 @@ inline void chainPanel(const ShardSum& sum, const Block& block, int64_t j, int64
                           : elementA(product, at.row + i, at.depthAt);
       tile.entry = entry + i * kTileColumns;
       tile.out = target + i * tile.outStride;
-      for (int64_t r = 0; writesOut && r < rows; r++) {
-        prefetchRow(tile.out + r * strideOut, kTileColumns);
+      // The next panel of the output, each shard some of its rows.
+      for (int64_t r = shard; out != nullptr && r < rows; r += sum.task.shards) {
+        prefetchRow(out + (i + r) * strideOut + kTileColumns, kTileColumns);
       }
       shardTileOf(rows, wholeVectors(columns) / kW)(tile);
     }

@@ -27,7 +27,7 @@ void shardTile(const ShardTile& t) {
   for (int i = 0; i < kSums; i++) sums[i] = load(from + i / kVectors * step + i % kVectors * kW);
   const float* a = t.a;
   const float* b = t.b;
-#pragma GCC unroll 2
+#pragma GCC unroll 4
   for (int64_t k = 0; k < t.depth; k++, a += t.aDepth, b += kVectors * kW) {
 #pragma GCC unroll 64
     for (int i = 0; i < kSums; i++) {

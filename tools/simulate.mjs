@@ -5,7 +5,7 @@
  */
 import { pathToFileURL } from 'node:url';
 import { inRoot } from './bootstrap/paths.mjs';
-import { fail, MISUSED, readOptions } from './command/options.mjs';
+import { readIntegers } from './command/options.mjs';
 
 const USAGE = `npm run simulate -- [--seed N] [--seeds N] [--nodes N] [--voters N] [--minutes N]
   --seed N      the first seed; default 1
@@ -17,18 +17,9 @@ const USAGE = `npm run simulate -- [--seed N] [--seeds N] [--nodes N] [--voters 
 const RANGES = {
   seed: [0, 2 ** 32], seeds: [1, 1e6], nodes: [3, 64], voters: [1, 7], minutes: [1, 10_000],
 };
-const NAMES = Object.keys(RANGES);
 const DEFAULTS = { seed: 1, seeds: 1, nodes: 5, voters: 7, minutes: 10 };
 
-const known = Object.fromEntries(NAMES.map((name) => [name, { type: 'string' }]));
-const given = readOptions(USAGE, known);
-const options = Object.fromEntries(NAMES.map((name) => {
-  const value = Number(given[name] ?? DEFAULTS[name]);
-  const [min, max] = RANGES[name];
-  const isFine = Number.isInteger(value) && value >= min && value <= max;
-  if (!isFine) fail(`--${name} is ${given[name]}, must be an integer ${min} to ${max}`, MISUSED);
-  return [name, value];
-}));
+const options = readIntegers(USAGE, RANGES, DEFAULTS);
 
 const module = inRoot('packages/actors/dist/testing/index.js');
 const { simulateActors } = await import(pathToFileURL(module).href);

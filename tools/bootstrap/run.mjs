@@ -17,6 +17,7 @@ export const verbs = Object.freeze({
   doctor: 'tools/doctor.mjs',
   bench: 'tools/bench/dist/main.js',
   simulate: 'tools/simulate.mjs',
+  chaos: 'tools/chaos.mjs',
   kernels: 'tools/kernels.mjs',
   bundle: 'tools/bundle.mjs',
   verify: 'tools/verify.mjs',

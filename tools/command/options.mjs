@@ -41,3 +41,15 @@ export function readOptions(usage, options, check = () => undefined) {
   if (sentence !== undefined) fail(sentence, MISUSED);
   return values;
 }
+
+/** `readOptions` for a command whose options are all integers, each within its `[min, max]`. */
+export function readIntegers(usage, ranges, defaults) {
+  const known = Object.fromEntries(Object.keys(ranges).map((name) => [name, { type: 'string' }]));
+  const given = readOptions(usage, known);
+  return Object.fromEntries(Object.entries(ranges).map(([name, [min, max]]) => {
+    const value = Number(given[name] ?? defaults[name]);
+    const isFine = Number.isInteger(value) && value >= min && value <= max;
+    if (!isFine) fail(`--${name} is ${given[name]}, must be an integer ${min} to ${max}`, MISUSED);
+    return [name, value];
+  }));
+}

@@ -119,7 +119,8 @@ describe('bootstrap', () => {
 
   test('an unknown verb and an old Node are refused in one sentence', async () => {
     const unknown = await checkout.run(['quickstrat']);
-    const verbs = 'quickstart, test, doctor, bench, simulate, kernels, bundle, verify, build';
+    const verbs =
+      'quickstart, test, doctor, bench, simulate, chaos, kernels, bundle, verify, build';
     expect(unknown.status).toBe(2);
     expect(unknown.stderr).toBe(`unknown verb quickstrat: choose one of ${verbs}\n`);
     const code = "Object.defineProperty(process, 'versions', { value: { node: '18.20.0' } });";

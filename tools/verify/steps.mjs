@@ -43,6 +43,23 @@ const GENERATED = [
   },
 ];
 
+/** Real threads and processes that are killed for a while. */
+const UNDER_FAULTS = [
+  {
+    name: 'account of actors, 60 s',
+    command: node('packages/actors/dist/fixtures/account-program.js', '60'),
+    fix: 'ACTORS-W4: a message came twice, out of order, or never',
+    limitMs: 300_000,
+  },
+  {
+    name: 'chaos of five processes, 2 min',
+    command: node('tools/chaos.mjs', '--minutes', '2'),
+    fix: 'CLUSTER-C6, -C7: what did not hold is named above, after the faults',
+    skip: () => (runs('prlimit') ? undefined : 'apt-get install util-linux'),
+    limitMs: 600_000,
+  },
+];
+
 const COVERAGE = {
   name: 'coverage of the CUDA and HIP driver',
   command: node('tools/verify/coverage.mjs'),
@@ -124,12 +141,7 @@ export const steps = (published) => [
     skip: () => absenceOfDawn(),
     limitMs: 600_000,
   },
-  {
-    name: 'account of actors, 60 s',
-    command: node('packages/actors/dist/fixtures/account-program.js', '60'),
-    fix: 'ACTORS-W4: a message came twice, out of order, or never',
-    limitMs: 300_000,
-  },
+  ...UNDER_FAULTS,
   COVERAGE,
   {
     name: 'native core with sanitizers',

@@ -1,0 +1,22 @@
+/** A node of a chaos run as a process. Its argument is the data of `place`, as JSON. */
+import { ActorsError, createActorSystem } from '@ganglion/actors';
+import { Holder, place, report } from './parts.mjs';
+
+function end(text) {
+  report('ended', { text });
+  process.exit(0);
+}
+
+// It does not outlive its run.
+process.stdin.on('end', () => process.exit(0)).resume();
+try {
+  const system = await createActorSystem({
+    workers: 1,
+    clusterData: JSON.parse(process.argv[2]),
+    onEvent: (event) => event.kind === 'ended' && end(event.text),
+  }, { cluster: place });
+  system.singleton('holder', Holder);
+} catch (error) {
+  if (!(error instanceof ActorsError)) throw error;
+  end(error.message);
+}

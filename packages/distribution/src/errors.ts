@@ -49,3 +49,8 @@ export class DistributionError extends Error {
     return typeof value === 'object' && value !== null && BRAND in value;
   }
 }
+
+/** What was thrown, for the end of a sentence. */
+export function textOf(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : String(thrown);
+}

@@ -231,7 +231,8 @@ it('a node whose disk fails stops, and says why', async () => {
   const proposed = a.consensus.propose(Uint8Array.of(1));
   await expect(machines.pass(proposed)).rejects.toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
   expect(await machines.pass(a.ended)).toMatchObject({
-    code: 'DISTRIBUTION_STOPPED', message: 'the log of a cannot be written',
+    code: 'DISTRIBUTION_STOPPED',
+    message: expect.stringMatching(/^the log of a cannot be written: \S/),
   });
 });
 

@@ -1,4 +1,5 @@
 import type { Clock } from '@ganglion/runtime/contract';
+import { textOf } from '../errors.js';
 import type { Discovery } from './discovery.js';
 import { SEEDS_MAX } from './discovery.js';
 
@@ -39,7 +40,7 @@ export class SeedList {
         .slice(0, SEEDS_MAX);
       this.#failure = '';
     } catch (error) {
-      this.#failure = ` (${error instanceof Error ? error.message : String(error)})`;
+      this.#failure = ` (${textOf(error)})`;
     }
     this.#nextMs = this.#clock.monotonicMs() + INTERVAL_MS;
   }

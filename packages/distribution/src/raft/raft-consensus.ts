@@ -7,7 +7,7 @@ import type { Timer } from '@ganglion/runtime/contract';
 import type {
   Committed, Consensus, ConsensusStatus, Lease, MemberChange,
 } from '../contract.js';
-import { DistributionError } from '../errors.js';
+import { DistributionError, textOf } from '../errors.js';
 import { History } from '../history.js';
 import { MessageLinks } from '../message-links.js';
 import { attempt } from './attempt.js';
@@ -112,7 +112,7 @@ class RaftConsensus implements Consensus {
       },
       save: () => this.#save(),
       failed: (cause) => this.#end(new DistributionError(
-        'DISTRIBUTION_STOPPED', `the log of ${id} cannot be written`, { cause })),
+        'DISTRIBUTION_STOPPED', `the log of ${id} cannot be written: ${textOf(cause)}`, { cause })),
     });
     if (stored.snapshot.index > 0) this.#restore(stored.snapshot);
   }

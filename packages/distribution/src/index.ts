@@ -43,6 +43,7 @@ export type { SwimEvent, SwimOutput } from './membership/roster.js';
 export { swimNode } from './membership/swim-node.js';
 export type { SwimNode } from './membership/swim-node.js';
 export { requiresConsensus } from './operations.js';
+export type { RaftWitness } from './raft/contract.js';
 export { raft } from './raft/raft-consensus.js';
 export { raftDefaults } from './raft/raft-options.js';
 export type { RaftOptions } from './raft/raft-options.js';

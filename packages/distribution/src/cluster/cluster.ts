@@ -132,6 +132,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     // A later disk has joined at a later index, and none sees so many boots.
     earlierBoots: joinedIndex * BOOTS_PER_DISK,
     transport: port.service('raft'),
+    witness: options.witness,
   }));
   ends.add(() => log.stop());
   const votersMax = options.consensus === undefined ? options.votersMax : Infinity;

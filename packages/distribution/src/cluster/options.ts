@@ -4,7 +4,9 @@ import type { Consensus, GpuInfo, LoadProbe } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { swimPresets } from '../membership/options.js';
 import type { SwimTimings } from '../membership/options.js';
+import type { RaftWitness } from '../raft/contract.js';
 import { VOTERS_MAX } from '../raft/members.js';
+import { raftDefaults } from '../raft/raft-options.js';
 import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
 import type { Discovery } from './discovery.js';
 import { seeds } from './discovery.js';
@@ -101,11 +103,16 @@ export interface ClusterOptions {
    * @default Raft among the nodes
    */
   readonly consensus?: (group: ClusterGroup) => Promise<Consensus>;
+  /**
+   * Sees each step of Raft in this node; of no use with another `consensus`.
+   * @default nobody
+   */
+  readonly witness?: RaftWitness;
 }
 
 type Optional =
   'discovery' | 'bootstrap' | 'gpus' | 'timings' | 'loadMs' | 'joinMs' | 'quorumMs' | 'unmetMs' |
-  'votersMax';
+  'votersMax' | 'witness';
 
 export const clusterDefaults: Readonly<Required<Pick<ClusterOptions, Optional>>> = Object.freeze({
   discovery: seeds([]),
@@ -117,6 +124,7 @@ export const clusterDefaults: Readonly<Required<Pick<ClusterOptions, Optional>>>
   quorumMs: 10_000,
   unmetMs: 60_000,
   votersMax: VOTERS_MAX,
+  witness: raftDefaults.witness,
 });
 
 export type ResolvedClusterOptions =

@@ -153,3 +153,11 @@ export interface Ready {
   readonly committed: readonly Entry[];
   readonly reads: readonly ConfirmedRead[];
 }
+
+/** Sees all that one start of a node does. It changes nothing that it is given. */
+export interface RaftWitness {
+  /** What the node has found on its disk. */
+  began(stored: StoredState): void;
+  /** Before anything of `ready` is sent, stored or applied. An error stops the node. */
+  stepped(status: RaftStatus, ready: Ready): void;
+}

@@ -102,6 +102,7 @@ class RaftConsensus implements Consensus {
     this.#driver = new RaftDriver({
       node: this.#node,
       store,
+      witness: options.witness,
       snapshotBytes: options.snapshotBytes,
       send: (message) => this.#send(message),
       apply: (entries) => this.#applyAll(entries),

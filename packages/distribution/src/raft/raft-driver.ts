@@ -1,4 +1,6 @@
-import type { ConfirmedRead, Entry, RaftMessage, Ready, Snapshot } from './contract.js';
+import type {
+  ConfirmedRead, Entry, RaftMessage, RaftWitness, Ready, Snapshot,
+} from './contract.js';
 import type { RaftNode } from './raft-node.js';
 import { sizeOf } from './raft-log.js';
 import type { RaftStore } from './raft-store.js';
@@ -6,6 +8,7 @@ import type { RaftStore } from './raft-store.js';
 export interface RaftDriverParts {
   readonly node: RaftNode;
   readonly store: RaftStore;
+  readonly witness: RaftWitness;
   /** Of commands that are applied from snapshot to snapshot. */
   readonly snapshotBytes: number;
   send(message: RaftMessage): void;
@@ -31,6 +34,7 @@ export class RaftDriver {
 
   constructor(parts: RaftDriverParts) {
     this.#parts = parts;
+    parts.witness.began(parts.store.stored);
   }
 
   /** Begins what there is to do, unless that is under way. */
@@ -55,7 +59,8 @@ export class RaftDriver {
 
   /** Most have nothing to store, and are done at once. */
   #begin(ready: Ready): void {
-    const { send, apply, confirmed } = this.#parts;
+    const { node, witness, send, apply, confirmed } = this.#parts;
+    witness.stepped(node.status, ready);
     const { hardState, snapshot, entries } = ready;
     const isStored = hardState === undefined && snapshot === undefined && entries.length === 0;
     ready.urgent.forEach(send);

@@ -1,5 +1,6 @@
 import type { Clock, Random, Storage, Timers, Transport } from '@ganglion/runtime/contract';
 import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
+import type { RaftWitness } from './contract.js';
 
 /** How `raft()` is made. */
 export interface RaftOptions {
@@ -80,6 +81,11 @@ export interface RaftOptions {
    * @default 65536
    */
   readonly pendingMax?: number;
+  /**
+   * Sees each step of this member, as the checks of a simulation do.
+   * @default nobody
+   */
+  readonly witness?: RaftWitness;
 }
 
 type Limits = Omit<
@@ -100,6 +106,7 @@ export const raftDefaults: Readonly<Required<Limits>> = Object.freeze({
   earlierBoots: 0,
   leaseWaitersMax: 1_024,
   pendingMax: 65_536,
+  witness: Object.freeze({ began: () => undefined, stepped: () => undefined }),
 });
 
 export type ResolvedRaftOptions = Readonly<Required<RaftOptions>>;

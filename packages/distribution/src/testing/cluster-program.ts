@@ -39,6 +39,8 @@ export interface ClusterProgram {
    * @param sinceMs when faults ended
    */
   missing(sinceMs: number): string | undefined;
+  /** Checks histories, once after the healing of each window, the last included. */
+  checkWindow?(window: number): void;
   /** Checks what can be checked at the end only. @returns how much there was of what */
   finish(): Readonly<Record<string, number>>;
 }

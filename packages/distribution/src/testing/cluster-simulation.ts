@@ -4,8 +4,8 @@
  * after which everything heals (CLUSTER-C9). Everything follows from the seed.
  *
  * Checked all the time: there is one cluster, each number names one start of one node, and nothing
- * happens to a number after its end. After each window: all nodes are members and see the same.
- * Programs that run in the same processes bring checks of their own.
+ * happens to a number after its end; Raft is safe (raft-safety.ts). After each window: all nodes
+ * are members and see the same. Programs that run in the same processes bring checks of their own.
  */
 import { seededRandom } from '@ganglion/runtime';
 import type { Random } from '@ganglion/runtime/contract';
@@ -18,6 +18,8 @@ import type { ClusterEvent } from '../cluster/roll.js';
 import { DistributionError } from '../errors.js';
 import { swimPresets } from '../membership/options.js';
 import type { ClusterProgram, ProgramMaker } from './cluster-program.js';
+import { Degradation } from './degradation.js';
+import { RaftSafety } from './raft-safety.js';
 import { Trace } from './trace.js';
 
 export interface ClusterSimulationOptions {
@@ -27,7 +29,7 @@ export interface ClusterSimulationOptions {
   /** How many windows of faults, each with its healing, or for how long another one begins. */
   readonly windows: number | { readonly minutes: number };
   /**
-   * What goes wrong; each window draws some of them.
+   * What goes wrong; each window draws some of them. Those of degradation.ts come beside them.
    * @default all kinds
    */
   readonly faults?: readonly Fault[];
@@ -53,7 +55,7 @@ export interface ClusterSimulationReport {
   readonly removals: number;
   /** How long it took in virtual time. */
   readonly virtualMs: number;
-  /** How much the programs had of what. */
+  /** How much there was of what. */
   readonly counts: Readonly<Record<string, number>>;
 }
 
@@ -101,6 +103,8 @@ class ClusterSimulation {
   /** Hashes, by index. */
   readonly #registries = new Map<number, string>();
   readonly #trace = new Trace();
+  readonly #safety = new RaftSafety((sentence) => this.#violate(sentence));
+  readonly #degradation: Degradation;
   readonly #programs: readonly ClusterProgram[];
   readonly #faults: readonly Fault[];
   readonly #votersMax: number;
@@ -112,6 +116,7 @@ class ClusterSimulation {
     this.#faults = faults;
     this.#votersMax = votersMax;
     this.#random = seededRandom(seed);
+    this.#degradation = new Degradation(this.#random.fork('degradation'));
     const { timers } = this.#time;
     this.#programs = programs.map((make, n) => make(this.#sceneOf(n)));
     this.#network = new SimulatedNetwork({ timers, random: this.#random.fork('network') });
@@ -146,19 +151,11 @@ class ClusterSimulation {
   }
 
   async run(windows: ClusterSimulationOptions['windows']): Promise<ClusterSimulationReport> {
-    const isOver = (window: number): boolean => (typeof windows === 'number'
-      ? window > windows
-      : this.#time.clock.monotonicMs() >= windows.minutes * 60_000);
-    for (const machine of this.#machines) this.#start(machine);
-    for (let window = 1; !isOver(window); window += 1) {
-      this.#isHealed = false;
-      if (window > 1) await this.#loseDisk(this.#any());
-      await this.#trouble();
-      this.#network.heal();
-      this.#isHealed = true;
-      await this.#heal(window);
-    }
+    await this.#pass(windows).catch((error: unknown) => {
+      this.#violate(`an uncaught error: ${error instanceof Error ? error.stack : String(error)}`);
+    });
     const counts = this.#programs.map((program) => program.finish());
+    counts.push(this.#safety.counts, this.#degradation.counts);
     return {
       trace: this.#trace.hash,
       violations: [...this.#violations],
@@ -167,6 +164,24 @@ class ClusterSimulation {
       virtualMs: this.#time.clock.monotonicMs(),
       counts: Object.assign({}, ...counts) as ClusterSimulationReport['counts'],
     };
+  }
+
+  async #pass(windows: ClusterSimulationOptions['windows']): Promise<void> {
+    const isOver = (window: number): boolean => (typeof windows === 'number'
+      ? window > windows
+      : this.#time.clock.monotonicMs() >= windows.minutes * 60_000);
+    for (const machine of this.#machines) this.#start(machine);
+    for (let window = 1; !isOver(window); window += 1) {
+      this.#isHealed = false;
+      if (window > 1) await this.#loseDisk(this.#any());
+      for (const { host } of this.#machines) this.#degradation.begin(host);
+      await this.#trouble();
+      for (const { host } of this.#machines) this.#degradation.end(host);
+      this.#network.heal();
+      this.#isHealed = true;
+      await this.#heal(window);
+      for (const program of this.#programs) program.checkWindow?.(window);
+    }
   }
 
   /** Faults at any times, so that they meet each step of whatever goes on. */
@@ -295,6 +310,8 @@ class ClusterSimulation {
     const load = { cpuUsage: 0, memoryUsage: 0, gpuUsage: [], networkBandwidth: 0 };
     const cluster = await joinCluster({
       ...parts,
+      transport: this.#degradation.transport(host, parts),
+      witness: this.#safety.witness(id),
       id,
       address,
       cluster: 'simulated',

@@ -82,7 +82,7 @@ class GroupSimulation {
 
   async run(minutes: number): Promise<GroupSimulationReport> {
     for (const member of this.#members) this.#start(member);
-    while (this.#time.clock.monotonicMs() < minutes * 60_000) {
+    for (let window = 1; this.#time.clock.monotonicMs() < minutes * 60_000; window += 1) {
       this.#isHealed = false;
       await this.#pass(FAULTY_MS);
       this.#isHealed = true;
@@ -92,6 +92,7 @@ class GroupSimulation {
       await this.#pass(HEALED_MS);
       const missing = this.#store.missing(this.#members.length, healedMs);
       if (missing !== undefined) this.#violate(`after ${HEALED_MS} ms without faults ${missing}`);
+      this.#store.checkWindow(window);
     }
     this.#store.checkHistory();
     const { committed, operations } = this.#store;

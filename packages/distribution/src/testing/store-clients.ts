@@ -8,7 +8,9 @@
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
 import type { Consensus } from '../contract.js';
 import { DistributionError } from '../errors.js';
+import { historyTail } from './history-tail.js';
 import { historyRecorder } from './history.js';
+import type { Operation } from './history.js';
 import { checkLinearizable } from './linearizability.js';
 import { keyValueModel } from './model.js';
 import { Replica } from './replica.js';
@@ -47,6 +49,7 @@ export class StoreClients {
   /** Commands as whoever was first applied them, by index. */
   readonly #commands = new Map<number, string>();
   #written = 0;
+  #checkedAt = 0;
 
   /** @param thinkMsMax of a client between two calls, at most */
   constructor(watcher: StoreWatcher, thinkMsMax: number) {
@@ -99,11 +102,22 @@ export class StoreClients {
     return isBehind ? `members have applied ${lengths.join(', ')}` : undefined;
   }
 
+  /** After each window: what is new since the one before. */
+  checkWindow(window: number): void {
+    const history = this.#recorder.history();
+    this.#check(`window ${window}`, historyTail(history, this.#checkedAt));
+    this.#checkedAt = history.at(-1)?.calledAt ?? 0;
+  }
+
   /** At the end. */
   checkHistory(): void {
-    const verdict = checkLinearizable(keyValueModel<number>(), this.#recorder.history());
+    this.#check('the whole run', this.#recorder.history());
+  }
+
+  #check(what: string, history: readonly Operation<StoreInput, StoreOutput>[]): void {
+    const verdict = checkLinearizable(keyValueModel<number>(), history);
     if (verdict.linearizable !== true) {
-      this.#watcher.violate(`linearizability: ${verdict.account}`);
+      this.#watcher.violate(`linearizability: ${what}: ${verdict.account}`);
     }
   }
 

@@ -16,6 +16,7 @@ export function storeProgram(scene: SimulationScene): ClusterProgram {
     },
     crashed: (id) => clients.forget(id),
     missing: (sinceMs) => clients.missing(nodes, sinceMs),
+    checkWindow: (window) => clients.checkWindow(window),
     finish: () => {
       clients.checkHistory();
       const { operations, committed } = clients;

@@ -26,6 +26,7 @@ export class SimulatedDisk {
   readonly #inner: Storage;
   /** Rises with each crash: what belongs to an earlier process does nothing more. */
   #process = 0;
+  #extraMsMax = 0;
   /** Open logs, and how many of their records are synced. */
   readonly #logs = new Map<Log, number>();
   /** By name: whose process has taken it; that of one that has ended is free. */
@@ -52,6 +53,11 @@ export class SimulatedDisk {
     };
   }
 
+  /** From now on each call takes up to so much longer; 0 ends that. */
+  slow(extraMsMax: number): void {
+    this.#extraMsMax = extraMsMax;
+  }
+
   /** The process ends here; the next one finds what has lasted. */
   async crash(): Promise<void> {
     this.#process += 1;
@@ -72,7 +78,7 @@ export class SimulatedDisk {
     return (change) => {
       const own = last.then(async () => {
         if (isOver()) return never<Awaited<ReturnType<typeof change>>>();
-        await timers.sleep(random.below(writeMsMax + 1));
+        await timers.sleep(random.below(writeMsMax + this.#extraMsMax + 1));
         return isOver() ? never<Awaited<ReturnType<typeof change>>>() : change();
       });
       last = own.catch(() => undefined);

@@ -53,6 +53,12 @@ export class SimulatedHost {
     };
   }
 
+  /** Its disk and the frames that it sends take up to so much longer, also after a crash. */
+  slow({ diskMs, networkMs }: { readonly diskMs: number; readonly networkMs: number }): void {
+    this.#disk.slow(diskMs);
+    this.#options.network.slow(this.name, networkMs);
+  }
+
   /** Ends the program between two of its steps: nothing of it runs any more. */
   async crash(): Promise<void> {
     for (const timer of this.#pending) timer.cancel();

@@ -121,6 +121,7 @@ export class SimulatedNetwork {
   readonly #listening = new Map<string, Listening>();
   readonly #cut = new Set<string>();
   readonly #crashes = new Map<string, number>();
+  readonly #extraMsMax = new Map<string, number>();
   #ends: SimulatedEnd[] = [];
 
   constructor(options: SimulatedNetworkOptions) {
@@ -137,6 +138,11 @@ export class SimulatedNetwork {
 
   heal(): void {
     this.#cut.clear();
+  }
+
+  /** From now on the frames of a host take up to so much longer; 0 ends that. */
+  slow(host: string, extraMsMax: number): void {
+    this.#extraMsMax.set(host, extraMsMax);
   }
 
   /** All connections and listeners of a host end; its peers learn of it later. */
@@ -169,7 +175,8 @@ export class SimulatedNetwork {
   /** Lets something of an end's arrive at its peer, after all that it has sent before. */
   carry(end: SimulatedEnd, arrive: () => void): void {
     end.way.push(arrive);
-    this.#timers.after(this.#random.below(this.#delayMsMax + 1), () => {
+    const delayMsMax = this.#delayMsMax + (this.#extraMsMax.get(end.host) ?? 0);
+    this.#timers.after(this.#random.below(delayMsMax + 1), () => {
       const next = end.way.shift();
       if (end.isLost) return;
       if (!this.#isCut(end.host, end.peer.host)) next?.();

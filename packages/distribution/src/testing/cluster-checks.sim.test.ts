@@ -1,0 +1,93 @@
+/** Whole clusters whose nodes are broken on purpose, and the faults that sound ones meet. */
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import * as configuration from '../raft/configuration.js';
+import { RaftLog } from '../raft/raft-log.js';
+import { RaftNode } from '../raft/raft-node.js';
+import type { ProgramMaker } from './cluster-program.js';
+import { simulateCluster } from './cluster-simulation.js';
+import { Replica } from './replica.js';
+import { storeProgram } from './store-program.js';
+
+/** Seeds until a mistake has had its chance. */
+const TRIES = 10;
+
+afterEach(() => void vi.restoreAllMocks());
+
+function winWithoutVotes(): void {
+  vi.spyOn(configuration, 'outcomeOf').mockReturnValue('won');
+}
+
+function emptyCommands(): void {
+  const { merge } = RaftLog.prototype;
+  vi.spyOn(RaftLog.prototype, 'merge').mockImplementation(function (this: RaftLog, after, all) {
+    return merge.call(this, after, all.map((entry) =>
+      (entry.kind === 'command' ? { ...entry, kind: 'empty' } : entry)));
+  });
+}
+
+function commitAlone(): void {
+  const { storedTo } = RaftLog.prototype;
+  vi.spyOn(RaftLog.prototype, 'storedTo').mockImplementation(function (this: RaftLog, place) {
+    storedTo.call(this, place);
+    this.commitTo(this.stored);
+  });
+}
+
+function loseWrites(): void {
+  vi.spyOn(Replica.prototype, 'do').mockImplementation(async ({ kind }) =>
+    (kind === 'compareAndSet' ? false : undefined));
+}
+
+function throwAtMessages(): void {
+  vi.spyOn(RaftNode.prototype, 'step').mockImplementation(() => expect.fail('on purpose'));
+}
+
+describe('CLUSTER-C9: the simulation of clusters', { tags: 'long' }, () => {
+  it.each([
+    ['election safety', winWithoutVotes],
+    ['log matching', emptyCommands],
+    ['leader completeness', commitAlone],
+    ['state machine safety', commitAlone],
+    ['linearizability: window 1', loseWrites],
+    ['linearizability: window 2', loseWrites],
+    ['an uncaught error', throwAtMessages],
+  ])('reports %s', async (property, breakNodes) => {
+    breakNodes();
+    let found: string | undefined;
+    for (let seed = 1; seed <= TRIES && found === undefined; seed += 1) {
+      const { violations } = await simulateCluster({
+        seed, nodes: 3, windows: 2, faults: ['isolate'], programs: [storeProgram],
+      });
+      found = violations.find((violation) => violation.startsWith(`${property}: `));
+    }
+    expect(found).toBeDefined();
+  });
+
+  it('has slow disks, late frames and duplicates', async () => {
+    const longestMs = { disk: 0, hello: 0 };
+    const timing: ProgramMaker = ({ clock }) => ({
+      run: async ({ parts: { storage, timers }, cluster: { port } }) => {
+        const handler = { onFrame: () => undefined, onClose: () => undefined };
+        for (;;) {
+          await timers.sleep(1_000);
+          const startMs = clock.monotonicMs();
+          await storage.replace('timing', new Uint8Array());
+          const writtenMs = clock.monotonicMs();
+          await port.service('none').connect(port.address, handler).catch(() => undefined);
+          longestMs.disk = Math.max(longestMs.disk, writtenMs - startMs);
+          longestMs.hello = Math.max(longestMs.hello, clock.monotonicMs() - writtenMs);
+        }
+      },
+      crashed: () => undefined,
+      missing: () => undefined,
+      finish: () => ({}),
+    });
+    const { violations, counts } = await simulateCluster({
+      seed: 1, nodes: 5, windows: 4, faults: ['heal'], programs: [timing],
+    });
+    expect(violations).toEqual([]);
+    expect(longestMs.disk).toBeGreaterThan(500);
+    expect(longestMs.hello).toBeGreaterThan(1_100); // more than a refusal takes
+    expect(counts['duplicates']).toBeGreaterThan(100);
+  });
+});

@@ -123,6 +123,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const founders = isFounder ? [id] : [];
   const group = { id, cluster: disk.record.clusterId, founders };
   const log = await (options.consensus?.(group) ?? raft({
+    ...options.compaction,
     id, founders, storage, clock, timers, random,
     address: port.address,
     addressOf: (other) => swim.member(other)?.address,

@@ -7,6 +7,7 @@ import type { SwimTimings } from '../membership/options.js';
 import type { RaftWitness } from '../raft/contract.js';
 import { VOTERS_MAX } from '../raft/members.js';
 import { raftDefaults } from '../raft/raft-options.js';
+import type { RaftOptions } from '../raft/raft-options.js';
 import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
 import type { Discovery } from './discovery.js';
 import { seeds } from './discovery.js';
@@ -104,6 +105,11 @@ export interface ClusterOptions {
    */
   readonly consensus?: (group: ClusterGroup) => Promise<Consensus>;
   /**
+   * When Raft replaces its log by a snapshot; of no use with another `consensus`.
+   * @default as `raft()` does
+   */
+  readonly compaction?: Pick<RaftOptions, 'snapshotBytes' | 'trailingEntries'>;
+  /**
    * Sees each step of Raft in this node; of no use with another `consensus`.
    * @default nobody
    */
@@ -112,7 +118,7 @@ export interface ClusterOptions {
 
 type Optional =
   'discovery' | 'bootstrap' | 'gpus' | 'timings' | 'loadMs' | 'joinMs' | 'quorumMs' | 'unmetMs' |
-  'votersMax' | 'witness';
+  'votersMax' | 'compaction' | 'witness';
 
 export const clusterDefaults: Readonly<Required<Pick<ClusterOptions, Optional>>> = Object.freeze({
   discovery: seeds([]),
@@ -124,6 +130,7 @@ export const clusterDefaults: Readonly<Required<Pick<ClusterOptions, Optional>>>
   quorumMs: 10_000,
   unmetMs: 60_000,
   votersMax: VOTERS_MAX,
+  compaction: Object.freeze({}),
   witness: raftDefaults.witness,
 });
 
@@ -141,6 +148,7 @@ const DURATIONS = ['loadMs', 'joinMs', 'quorumMs', 'unmetMs'] as const;
 export function resolveClusterOptions(options: ClusterOptions): ResolvedClusterOptions {
   refuseUnknownKeys('cluster', options, [...PARTS, ...Object.keys(clusterDefaults)]);
   const resolved = { ...clusterDefaults, ...options };
+  refuseUnknownKeys('compaction', resolved.compaction, ['snapshotBytes', 'trailingEntries']);
   requireText('id', resolved.id, 128);
   requireText('cluster', resolved.cluster, 128);
   requireText('address', resolved.address, 256);

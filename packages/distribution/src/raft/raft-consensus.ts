@@ -78,7 +78,7 @@ class RaftConsensus implements Consensus {
     options: ResolvedRaftOptions,
     { store, boot, unlock }: MemberDisk,
   ) {
-    const { id, random, transport, clock, addressOf } = options;
+    const { id, random, transport, clock, addressOf, trailingEntries } = options;
     const { stored } = store;
     this.#options = options;
     this.#store = store;
@@ -94,7 +94,7 @@ class RaftConsensus implements Consensus {
     this.#submissions = new Submissions(options);
     this.#submissions.begin({ node: id, boot });
     this.#configuration = stored.snapshot.configuration;
-    this.#node = new RaftNode({ id, random }, stored);
+    this.#node = new RaftNode({ id, random, trailingEntries }, stored);
     this.#links = new MessageLinks<GroupMessage>({
       transport, clock, addressOf, encode: encodeMessage, decode: decodeMessage,
       receive: (message) => this.#receive(message),

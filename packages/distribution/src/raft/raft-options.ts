@@ -1,6 +1,7 @@
 import type { Clock, Random, Storage, Timers, Transport } from '@ganglion/runtime/contract';
 import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
 import type { RaftWitness } from './contract.js';
+import { raftNodeDefaults } from './options.js';
 
 /** How `raft()` is made. */
 export interface RaftOptions {
@@ -45,6 +46,11 @@ export interface RaftOptions {
    * @default 16777216
    */
   readonly snapshotBytes?: number;
+  /**
+   * Entries that are kept before a snapshot. A member that is further behind gets the snapshot.
+   * @default 1024
+   */
+  readonly trailingEntries?: number;
   /**
    * Commands that `committed` can still yield; the oldest beyond it are dropped.
    * @default 65536
@@ -98,6 +104,7 @@ export const raftDefaults: Readonly<Required<Limits>> = Object.freeze({
   tickMs: 50,
   leaseMs: 10_000,
   snapshotBytes: 16 * 1_024 * 1_024,
+  trailingEntries: raftNodeDefaults.trailingEntries,
   retainedMax: 65_536,
   retainedBytesMax: 8 * 1_024 * 1_024,
   commandBytesMax: 1_024 * 1_024,

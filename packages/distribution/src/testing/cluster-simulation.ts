@@ -324,6 +324,10 @@ class ClusterSimulation {
       quorumMs: 4_000,
       joinMs: 30_000,
       votersMax: this.#votersMax,
+      // After some seconds, so that faults meet snapshots while they are written and sent.
+      compaction: {
+        snapshotBytes: 256 << this.#random.below(6), trailingEntries: this.#random.below(32),
+      },
     });
     machine.cluster = cluster;
     machine.hasLostDisk = false;

@@ -55,23 +55,27 @@ export class RaftSafety {
   readonly #entries = new Map<number, { readonly entry: Entry; readonly termBefore: number }[]>();
   /** By index: the entry's term, and that of the first node that knew it to be committed. */
   readonly #commits = new Map<number, { readonly term: number; readonly inTerm: number }>();
-  #steps = 0;
+  readonly #counts = { steps: 0, snapshotsInstalled: 0, startsFromSnapshots: 0 };
 
   constructor(violate: (sentence: string) => void) {
     this.#violate = violate;
   }
 
   get counts(): Readonly<Record<string, number>> {
-    return { steps: this.#steps, leaders: this.#leaders.size };
+    return { ...this.#counts, leaders: this.#leaders.size };
   }
 
   /** For one start of a node. */
   witness(id: string): RaftWitness {
     const log = new LogCopy(id);
     return {
-      began: (stored) => log.take(stored),
+      began: (stored) => {
+        if (stored.snapshot.index > 0) this.#counts.startsFromSnapshots += 1;
+        log.take(stored);
+      },
       stepped: (status, ready) => {
-        this.#steps += 1;
+        this.#counts.steps += 1;
+        if (ready.snapshot !== undefined) this.#counts.snapshotsInstalled += 1;
         log.take(ready);
         const isLeader = status.role === 'leader';
         // A sole voter wins before its term is stored. Until then a crash undoes that unseen.

@@ -59,25 +59,25 @@ export class MessageLinks<Message> {
   }
 
   send(peer: string, message: Message): void {
-    this.#send(peer, () => this.#parts.encode(message));
+    this.#send(peer, message, undefined);
   }
 
   /** Encodes the message once. */
   sendAll(peers: readonly string[], message: Message): void {
-    let frame: Uint8Array | undefined;
-    for (const peer of peers) this.#send(peer, () => (frame ??= this.#parts.encode(message)));
+    const frame = this.#parts.encode(message);
+    for (const peer of peers) this.#send(peer, message, frame);
   }
 
-  #send(peer: string, frameOf: () => Uint8Array): void {
+  #send(peer: string, message: Message, frame: Uint8Array | undefined): void {
     const address = this.#parts.addressOf(peer);
     if (address === undefined || this.#isClosed) return;
     const link = this.#use(peer, address);
     if (link.connection === undefined) {
-      this.#connect(peer, link, frameOf);
+      this.#connect(peer, link, message);
       return;
     }
     try {
-      link.connection.send(frameOf());
+      link.connection.send(frame ?? this.#parts.encode(message));
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
     }
@@ -111,7 +111,7 @@ export class MessageLinks<Message> {
   }
 
   /** Sends `first` once there is a connection. */
-  #connect(peer: string, link: Link, first: () => Uint8Array): void {
+  #connect(peer: string, link: Link, first: Message): void {
     const { transport, clock, failed } = this.#parts;
     if (clock.monotonicMs() < link.notBeforeMs) return;
     link.notBeforeMs = Infinity;
@@ -123,7 +123,7 @@ export class MessageLinks<Message> {
       (connection) => {
         link.connection = connection;
         if (this.#isClosed || this.#links.get(peer) !== link) connection.close();
-        else this.#send(peer, first);
+        else this.send(peer, first);
       },
       (error: unknown) => {
         forget();

@@ -72,12 +72,11 @@ class SeededRandom implements Random {
   }
 
   below(bound: number): number {
-    assert(Number.isInteger(bound), `bound is ${bound}, must be an integer`);
-    assert(bound > 0 && bound <= TWO_32, `bound is ${bound}, must be 1 to 2^32`);
-    // The lowest 2^32 mod bound values would make the small results more frequent.
-    const rejectedBelow = TWO_32 % bound;
+    if (!Number.isInteger(bound)) assert.fail(`bound is ${bound}, must be an integer`);
+    if (bound < 1 || bound > TWO_32) assert.fail(`bound is ${bound}, must be 1 to 2^32`);
     let value = this.u32();
-    while (value < rejectedBelow) value = this.u32();
+    // The lowest 2^32 mod bound values would make the small results more frequent.
+    while (value < bound && value < TWO_32 % bound) value = this.u32();
     return value % bound;
   }
 

@@ -7,7 +7,7 @@ import { MessageLinks } from '../message-links.js';
 import { raft } from '../raft/raft-consensus.js';
 import { ClusterNode } from './cluster-node.js';
 import { Entrance } from './entrance.js';
-import { clusterCodec } from './messages.js';
+import { decodeMessage, encodeMessage } from './messages.js';
 import type { ClusterMessage, RegistryDigest } from './messages.js';
 import { NodeDisk } from './node-disk.js';
 import type { ClusterOptions, ResolvedClusterOptions } from './options.js';
@@ -104,7 +104,8 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     transport: port.service('cluster'),
     clock,
     addressOf: (peer) => peer,
-    ...clusterCodec(transport.frameBytesMax),
+    encode: encodeMessage,
+    decode: decodeMessage,
     receive: (message) => receiver.receive(message),
     failed: (peer, error) => receiver.failed?.(peer, error),
   });

@@ -34,10 +34,13 @@ export class ConsensusFacade implements Consensus {
 
   async *committed(from: number): AsyncGenerator<Committed, void> {
     const commands = this.#inner.committed(from)[Symbol.asyncIterator]();
-    for (let at = from; ; at += 1) {
+    for (let at = from, committed = 0; ; at += 1) {
       const next = commands.next();
-      await this.#settledOrStopped(next);
-      if (this.#stopped !== undefined && at > this.#inner.status().committedIndex) return;
+      if (at > committed) {
+        await this.#settledOrStopped(next);
+        committed = this.#inner.status().committedIndex;
+        if (this.#stopped !== undefined && at > committed) return;
+      }
       const { done, value } = await next;
       if (done === true) return;
       yield value;

@@ -1,8 +1,7 @@
-import { msgpackCodec } from '@ganglion/runtime';
 import { describe, expect, it } from 'vitest';
 import { MEASURED } from '../fixtures/cluster-machines.js';
 import type { ClusterMessage } from './messages.js';
-import { clusterCodec } from './messages.js';
+import { decodeMessage, encodeMessage } from './messages.js';
 
 const node = { id: 'a', disk: 'd', start: 1, boot: 'b' };
 const seeker = { id: 'a', address: 'at a', follows: '' };
@@ -25,39 +24,50 @@ const messages: readonly ClusterMessage[] = [
   { kind: 'loads', cluster: 'c', reports: [report] },
 ];
 
-const codec = clusterCodec(10_000);
-const decoded = (value: unknown): ClusterMessage => codec.decode(msgpackCodec().encode(value));
-const isMessage = (value: unknown): boolean => {
-  try {
-    return decoded(value) !== undefined;
-  } catch {
-    return false;
-  }
-};
+const MALFORMED = expect.objectContaining({ code: 'RUNTIME_CODEC_MALFORMED' }) as Error;
+const decoded = (value: unknown): ClusterMessage =>
+  decodeMessage(encodeMessage(value as ClusterMessage));
 
-/** The message with each of its parts, however deep, once as something else. */
+/** The message with each of its numbers and texts, however deep, once beyond its limits. */
 function* spoilt(value: unknown): Generator<unknown, void> {
+  if (typeof value === 'number') yield* [-1, Number.NaN, Infinity];
+  if (typeof value === 'string') yield 'x'.repeat(1_025);
   if (typeof value !== 'object' || value === null) return;
   for (const [key, part] of Object.entries(value)) {
-    const change = (other: unknown): unknown => (
-      Array.isArray(value) ? value.with(Number(key), other) : { ...value, [key]: other });
-    yield change(null);
-    for (const other of spoilt(part)) yield change(other);
+    for (const other of spoilt(part)) {
+      yield Array.isArray(value) ? value.with(Number(key), other) : { ...value, [key]: other };
+    }
   }
 }
 
 describe('a message of the cluster', () => {
   it.each(messages)('$kind: is known, and is not with any other part', (each) => {
-    expect(codec.decode(codec.encode(each))).toEqual(each);
+    expect(decoded(each)).toEqual(each);
     const others = [...spoilt(each)];
     expect(others.length).toBeGreaterThan(1);
-    expect(others.filter(isMessage)).toEqual([]);
+    for (const other of others) expect(() => decoded(other)).toThrow(MALFORMED);
+  });
+
+  it.each(messages)('$kind: is neither shorter nor longer', (each) => {
+    const frame = encodeMessage(each);
+    for (let length = 0; length < frame.length; length += 1) {
+      expect(() => decodeMessage(frame.subarray(0, length))).toThrow(MALFORMED);
+    }
+    expect(() => decodeMessage(Uint8Array.of(...frame, 0))).toThrow(MALFORMED);
+  });
+
+  it('keeps texts apart that have one hash, or one length in other units', () => {
+    for (const asked of ['Aa', 'BB', 'Aa', 'é', 'Ã©', 'é']) {
+      expect(decoded({ kind: 'waiting', asked })).toEqual({ kind: 'waiting', asked });
+    }
   });
 
   it.each<[string, unknown]>([
-    ['nothing', undefined],
     ['a kind that every object has', { kind: 'toString' }],
-    ['an id without letters', { kind: 'memberCheck', cluster: 'c', node: { ...node, id: '' } }],
+    ['an id without letters', { ...messages[0], node: { ...node, id: '' } }],
+    ['too many reports', {
+      kind: 'loads', cluster: 'c', reports: Array.from({ length: 33 }, () => report),
+    }],
     ['an incarnation that is too high', {
       kind: 'swim', cluster: 'c', message: { ...ping, from: { ...from, incarnation: 2 ** 32 } },
     }],
@@ -71,6 +81,6 @@ describe('a message of the cluster', () => {
       kind: 'loads', cluster: 'c', reports: [{ ...report, load: { ...MEASURED, cpuUsage: 1.5 } }],
     }],
   ])('is not %s', (_name, value) => {
-    expect(() => decoded(value)).toThrow('a frame holds no message of a cluster');
+    expect(() => decoded(value)).toThrow(MALFORMED);
   });
 });

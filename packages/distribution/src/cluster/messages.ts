@@ -1,11 +1,15 @@
 /** What nodes of a cluster tell each other beside the log, and the check of what came. */
-import { msgpackCodec, RuntimeError } from '@ganglion/runtime';
+import type { Form } from '../binary.js';
+import {
+  checked, choiceOf, count, decode, encode, flag, float, listOf, oneOf, optional, pairOf, record,
+  text,
+} from '../binary.js';
 import { MAX_GPUS_PER_NODE } from '../contract.js';
 import type { GpuInfo, NodeLoad } from '../contract.js';
 import type { Check, Fields } from '../forms.js';
-import { has, isCount, isFlag, isListOf, isOfKind } from '../forms.js';
+import { has, isCount, isListOf, isOfKind } from '../forms.js';
 import { INCARNATION_MAX } from '../membership/messages.js';
-import type { SwimBody, SwimMessage } from '../membership/messages.js';
+import type { MemberFact, SwimMessage } from '../membership/messages.js';
 import type { NodeStart, RegistryCommand, SavedRegistry } from './registry.js';
 import { MEMBERS_MAX, NODE_NUMBER_MAX } from './registry.js';
 import type { Seeker } from './seekers.js';
@@ -97,27 +101,17 @@ export type ClusterMessage =
       readonly reports: readonly LoadReport[];
     };
 
-const isTextUpTo = (lengthMax: number): Check => (value) =>
-  typeof value === 'string' && value.length <= lengthMax;
 const isNamed = (lengthMax: number): Check => (value) =>
   typeof value === 'string' && value !== '' && value.length <= lengthMax;
 const isPair = (first: Check, second: Check): Check => (value) =>
   Array.isArray(value) && value.length === 2 && first(value[0]) && second(value[1]);
-const isAbsentOr = (check: Check): Check => (value) => value === undefined || check(value);
 const isUpTo = (max: number): Check => (value) => isCount(value) && Number(value) <= max;
-const isAmount: Check = (value) => typeof value === 'number' && value >= 0 && value < Infinity;
-const isShare: Check = (value) => isAmount(value) && Number(value) <= 1;
 
 const isId = isNamed(128);
-const isAddress = isNamed(256);
 /** Of a cluster, a disk or a start. */
 const isToken = isNamed(64);
-const REASON_LENGTH_MAX = 1_024;
 
 const START: Fields = { id: isId, disk: isToken, start: isCount, boot: isToken };
-const isStart = has(START);
-const isSeekers = isListOf(has({ id: isId, address: isAddress, follows: isTextUpTo(128) }),
-  SEEKERS_MAX);
 const isNumber: Check = (value) => value !== 0 && isUpTo(NODE_NUMBER_MAX)(value);
 const isSnapshot = has({
   index: isCount,
@@ -128,63 +122,6 @@ const isSnapshot = has({
     gone: isListOf(isPair(isId, isCount), MEMBERS_MAX),
   }),
 });
-
-const isFact = has({
-  id: isId,
-  address: isAddress,
-  incarnation: isUpTo(INCARNATION_MAX),
-  state: (value) => ['alive', 'suspect', 'left', 'removed'].includes(value as string),
-  by: isAbsentOr(isId),
-});
-const isSequence = isUpTo(2 ** 32 - 1);
-const SWIM: Readonly<Record<SwimBody['kind'], Fields>> = {
-  ping: { target: isId, sequence: isSequence },
-  ack: { sequence: isSequence },
-  pingRequest: { target: isId, address: isAddress, sequence: isSequence },
-  nack: { sequence: isSequence },
-  gossip: {},
-  watch: {},
-  heartbeat: {},
-  digest: { digest: isSequence },
-  view: { digest: isSequence, last: isFlag, answer: isFlag },
-};
-const FACTS_MAX = 2 ** 20; // the largest page that options allow
-const isSwim = isOfKind(SWIM, { from: isFact, updates: isListOf(isFact, FACTS_MAX) });
-
-const isGpu = has({
-  backend: isTextUpTo(64), name: isTextUpTo(256), memoryBytes: isCount, driver: isTextUpTo(256),
-});
-const isReport = has({
-  id: isId,
-  boot: isToken,
-  sequence: isCount,
-  ageMs: isAmount,
-  gpus: isListOf(isGpu, MAX_GPUS_PER_NODE),
-  load: has({
-    cpuUsage: isShare,
-    memoryUsage: isShare,
-    gpuUsage: isListOf(isAbsentOr(isShare), MAX_GPUS_PER_NODE),
-    networkBandwidth: isAbsentOr(isAmount),
-  }),
-});
-
-const KINDS: Readonly<Record<ClusterMessage['kind'], Fields>> = {
-  join: { node: isStart, address: isAddress, asked: isAddress, seekers: isSeekers },
-  seekers: { asked: isAddress, seekers: isSeekers },
-  waiting: { asked: isAddress },
-  earlierStarts: { boot: isToken, starts: isCount },
-  refused: { boot: isToken, reason: isTextUpTo(REASON_LENGTH_MAX) },
-  joined: { cluster: isToken, boot: isToken, snapshot: isSnapshot },
-  memberCheck: { cluster: isToken, node: isStart, address: isAddress, index: isCount },
-  digest: {
-    cluster: isToken, from: isId, address: isAddress,
-    digest: has({ index: isCount, hash: isToken }),
-  },
-  noMember: { cluster: isToken, boot: isToken },
-  swim: { cluster: isToken, message: isSwim },
-  loads: { cluster: isToken, reports: isListOf(isReport, REPORTS_MAX) },
-};
-const isKnown = isOfKind(KINDS, {});
 
 const isCommand = isOfKind({
   join: START, leave: { boot: isToken }, remove: { boot: isToken },
@@ -199,25 +136,89 @@ export function isRegistrySnapshot(value: unknown): value is RegistrySnapshot {
   return isSnapshot(value);
 }
 
-/** How messages travel. */
-export interface ClusterCodec {
-  encode(message: ClusterMessage): Uint8Array;
-  /**
-   * Checks the form of a message, not whether what it says is true.
-   * @throws RuntimeError RUNTIME_CODEC_MALFORMED for a frame that is none
-   */
-  decode(frame: Uint8Array): ClusterMessage;
+const textUpTo = (max: number): Form<string> => checked(text, ({ length }) => length <= max);
+const countUpTo = (max: number): Form<number> => checked(count, (value) => value <= max);
+const amount = checked(float, (value) => value >= 0 && value < Infinity);
+const share = checked(float, (value) => value >= 0 && value <= 1);
+const id = checked(text, isId);
+const token = checked(text, isToken);
+const address = checked(text, isNamed(256));
+const u32 = countUpTo(2 ** 32 - 1);
+const REASON_LENGTH_MAX = 1_024;
+const FACTS_MAX = 2 ** 20; // the largest page that options allow
+
+const start = { id, disk: token, start: count, boot: token };
+const node = record<NodeStart>(start);
+const seekers = listOf(record<Seeker>({ id, address, follows: textUpTo(128) }), SEEKERS_MAX);
+const snapshot = checked(record<RegistrySnapshot>({
+  index: count,
+  changedIndex: count,
+  registry: record({
+    nodes: listOf(record({ ...start, number: count })),
+    lastNumber: count,
+    gone: listOf(pairOf(id, count)),
+  }),
+}), isSnapshot);
+
+const fact = record<MemberFact>({
+  id,
+  address,
+  incarnation: countUpTo(INCARNATION_MAX),
+  state: choiceOf(['alive', 'suspect', 'left', 'removed']),
+  by: optional(id),
+});
+const facts = { from: fact, updates: listOf(fact, FACTS_MAX) };
+const swim = oneOf<SwimMessage>({
+  ping: { ...facts, target: id, sequence: u32 },
+  ack: { ...facts, sequence: u32 },
+  pingRequest: { ...facts, target: id, address, sequence: u32 },
+  nack: { ...facts, sequence: u32 },
+  gossip: facts,
+  watch: facts,
+  heartbeat: facts,
+  digest: { ...facts, digest: u32 },
+  view: { ...facts, digest: u32, last: flag, answer: flag },
+});
+
+const gpu = record<GpuInfo>({
+  backend: textUpTo(64), name: textUpTo(256), memoryBytes: count, driver: textUpTo(256),
+});
+const report = record<LoadReport>({
+  id,
+  boot: token,
+  sequence: count,
+  ageMs: amount,
+  gpus: listOf(gpu, MAX_GPUS_PER_NODE),
+  load: record({
+    cpuUsage: share,
+    memoryUsage: share,
+    gpuUsage: listOf(optional(share), MAX_GPUS_PER_NODE),
+    networkBandwidth: optional(amount),
+  }),
+});
+
+const messageForm = oneOf<ClusterMessage>({
+  join: { node, address, asked: address, seekers },
+  seekers: { asked: address, seekers },
+  waiting: { asked: address },
+  earlierStarts: { boot: token, starts: count },
+  refused: { boot: token, reason: textUpTo(REASON_LENGTH_MAX) },
+  joined: { cluster: token, boot: token, snapshot },
+  memberCheck: { cluster: token, node, address, index: count },
+  digest: { cluster: token, from: id, address, digest: record({ index: count, hash: token }) },
+  noMember: { cluster: token, boot: token },
+  swim: { cluster: token, message: swim },
+  loads: { cluster: token, reports: listOf(report, REPORTS_MAX) },
+});
+
+export function encodeMessage(message: ClusterMessage): Uint8Array {
+  return encode(messageForm, message);
 }
 
-/** @param bytesMax of one message */
-export function clusterCodec(bytesMax: number): ClusterCodec {
-  const codec = msgpackCodec({ bytesMax });
-  return {
-    encode: (message) => codec.encode(message),
-    decode: (frame) => {
-      const value = codec.decode(frame);
-      if (isKnown(value)) return value as ClusterMessage;
-      throw new RuntimeError('RUNTIME_CODEC_MALFORMED', 'a frame holds no message of a cluster');
-    },
-  };
+/**
+ * Checks the form of a message, not whether what it says is true.
+ * @throws RuntimeError RUNTIME_CODEC_MALFORMED for a frame that is none
+ */
+export function decodeMessage(frame: Uint8Array): ClusterMessage {
+  return decode(messageForm, frame);
 }

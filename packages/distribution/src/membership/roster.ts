@@ -109,7 +109,7 @@ export class Roster {
   }
 
   sendFacts(to: string, body: SwimBody, updates: readonly MemberFact[]): void {
-    this.#messages.push({ to, message: { ...body, from: this.view.fact(this.self), updates } });
+    this.#messages.push({ to, message: { from: this.view.fact(this.self), updates, ...body } });
   }
 
   /** Takes a fact over if it is newer. `isNews` is false where the sender's peers know it. */

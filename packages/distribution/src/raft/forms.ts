@@ -1,9 +1,9 @@
 /** The forms of what members send each other and keep on their disks. */
-import type { Packed } from '../packed.js';
-import type { Form } from './binary.js';
+import type { Form } from '../binary.js';
 import {
   ByteReader, bytes, count, flag, listOf, oneOf, optional, pairOf, record, text,
-} from './binary.js';
+} from '../binary.js';
+import type { Packed } from '../packed.js';
 import type { Configuration, Entry, HardState, Snapshot } from './contract.js';
 import type { Expiry, GroupCommand, SavedGroupState } from './group-state.js';
 

@@ -1,9 +1,9 @@
 /** What members of a group tell each other. */
-import type { MemberChange } from '../contract.js';
-import type { Form } from './binary.js';
+import type { Form } from '../binary.js';
 import {
   bytes, count, decode, encode, flag, listOf, oneOf, optional, text,
-} from './binary.js';
+} from '../binary.js';
+import type { MemberChange } from '../contract.js';
 import type { RaftMessage } from './contract.js';
 import { commandForm, entryForm, snapshotForm } from './forms.js';
 

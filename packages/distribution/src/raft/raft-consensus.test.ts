@@ -1,11 +1,11 @@
 import { memoryStorage, memoryTransport, seededRandom } from '@ganglion/runtime';
 import { SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
 import { afterEach, describe, expect, it } from 'vitest';
+import { encode } from '../binary.js';
 import type { Consensus } from '../contract.js';
 import { FailingStorage } from '../fixtures/failing-storage.js';
 import { RaftMembers } from '../fixtures/raft-members.js';
 import { pack } from '../packed.js';
-import { encode } from './binary.js';
 import { commandForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
 import { decodeMessage, encodeMessage } from './group-message.js';

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import type { Timer } from '@ganglion/runtime/contract';
+import { decode, encode } from '../binary.js';
 import type {
   Committed, Consensus, ConsensusStatus, Lease, MemberChange,
 } from '../contract.js';
@@ -11,7 +12,6 @@ import { DistributionError, textOf } from '../errors.js';
 import { History } from '../history.js';
 import { MessageLinks } from '../message-links.js';
 import { attempt } from './attempt.js';
-import { decode, encode } from './binary.js';
 import { Changes } from './changes.js';
 import { membersOf } from './configuration.js';
 import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js';
@@ -179,12 +179,13 @@ class RaftConsensus implements Consensus {
     this.#source.tick();
     const hasClaims = this.#held.size > 0 || this.#submissions.hasClaims;
     if (hasClaims && nowMs >= this.#renewalMs + leaseMs / RENEWALS) this.#renew(nowMs);
-    if (this.#node.status.role !== 'leader') this.#leaseWatch.clear();
+    const { role, leader } = this.#node.status;
+    if (role !== 'leader') this.#leaseWatch.clear();
     else for (const expiry of this.#leaseWatch.expired(this.#state.claimants(), nowMs)) {
       attempt(() => this.#node.propose(encode(commandForm, expiry)));
     }
     for (const change of this.#changes.waiting) this.#requestChange(change);
-    for (const read of this.#reads.unconfirmed) this.#ask(read);
+    for (const read of this.#reads.tick(leader)) this.#ask(read);
     this.#work();
   }
 
@@ -212,17 +213,15 @@ class RaftConsensus implements Consensus {
     // A reaction, since Node gives each call of queueMicrotask a context of its own.
     void Promise.resolve().then(() => {
       this.#isDue = false;
-      const { leader } = this.#node.status;
+      const { role, leader } = this.#node.status;
       if (leader !== undefined) this.#pass(leader, this.#submissions.due(leader));
-      this.#fetch();
+      if (leader === undefined || role === 'observer') this.#fetch();
       this.#driver.work();
     });
   }
 
   /** Gets the log from another node where no leader sends it. */
   #fetch(): void {
-    const { role, leader } = this.#node.status;
-    if (leader !== undefined && role !== 'observer') return;
     const isWaiting =
       this.#submissions.isWaiting || this.#reads.size > 0 || this.#changes.waiting.length > 0;
     const source = this.#source.next(this.members(), isWaiting);

@@ -17,7 +17,7 @@ import type {
 } from './contract.js';
 import { Fetches } from './fetches.js';
 import { Leader } from './leader.js';
-import { answerToStale, isLeaders, mayPrecedeStorage } from './messages.js';
+import { answerToStale, byUrgency, isLeaders } from './messages.js';
 import type { RaftNodeOptions, ResolvedRaftNodeOptions } from './options.js';
 import { resolveRaftNodeOptions } from './options.js';
 import { RaftLog } from './raft-log.js';
@@ -77,6 +77,7 @@ export class RaftNode {
       return;
     }
     this.#silence.tick();
+    if (!this.#silence.isLong) return;
     const { voters } = this.#log.latest.configuration;
     const heirs = this.#leaderId === undefined ? [] : voters.filter((id) => id !== this.#leaderId);
     if (!this.#silence.isOver(heirs.indexOf(this.id))) return;
@@ -168,13 +169,13 @@ export class RaftNode {
       this.#hardState.vote === this.#storedHardState.vote;
     const isQuiet = isStored && this.#outbox.length === 0 && this.#reads.length === 0;
     if (isQuiet && this.#received === undefined && !log.hasWork) return undefined;
-    const isUrgent = (message: RaftMessage): boolean => isStored && mayPrecedeStorage(message);
+    const { urgent, messages } = byUrgency(this.#outbox, isStored);
     const ready: Ready = {
-      urgent: this.#outbox.filter(isUrgent),
+      urgent,
       hardState: isStored ? undefined : this.#hardState,
       snapshot: this.#received,
       entries: log.slice(log.stored + 1),
-      messages: this.#outbox.filter((message) => !isUrgent(message)),
+      messages,
       committed: log.takeCommitted(),
       reads: this.#reads,
     };

@@ -9,9 +9,9 @@
  */
 import assert from 'node:assert/strict';
 import type { Log, Storage } from '@ganglion/runtime/contract';
+import type { Form } from '../binary.js';
+import { count, decode, encode, encodeView, listOf, optional, record } from '../binary.js';
 import { DistributionError } from '../errors.js';
-import type { Form } from './binary.js';
-import { count, decode, encode, encodeView, listOf, optional, record } from './binary.js';
 import type {
   Configuration, Entry, HardState, Ready, Snapshot, StoredState,
 } from './contract.js';

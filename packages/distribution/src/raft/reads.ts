@@ -3,14 +3,20 @@ import type { DistributionError } from '../errors.js';
 interface Read {
   /** What must be applied, once the leader has said it. */
   index: number | undefined;
+  /** Since it was first passed to the present leader. */
+  ticks: number;
   readonly resolve: () => void;
   readonly reject: (error: DistributionError) => void;
 }
+
+/** From one repetition of a read to the next, at most. */
+const PAUSE_TICKS_MAX = 8;
 
 /** Reads of one member that wait, by their numbers. */
 export class Reads {
   readonly #reads = new Map<number, Read>();
   #last: number;
+  #leader: string | undefined;
 
   /** @param last number that may have been used in an earlier start */
   constructor(last: number) {
@@ -21,15 +27,25 @@ export class Reads {
     return this.#reads.size;
   }
 
-  /** Those of which no leader has said anything. */
-  get unconfirmed(): readonly number[] {
-    if (this.#reads.size === 0) return [];
-    return [...this.#reads].flatMap(([read, { index }]) => (index === undefined ? [read] : []));
+  /**
+   * The unconfirmed reads to repeat now: all for another leader, otherwise after pauses that
+   * double, since each costs a leader that may only be slow a round of heartbeats.
+   */
+  tick(leader: string | undefined): readonly number[] {
+    const isOther = leader !== this.#leader;
+    this.#leader = leader;
+    const due: number[] = [];
+    for (const [number, read] of this.#reads) {
+      read.ticks = isOther ? 0 : read.ticks + 1;
+      const isDue = read.ticks % PAUSE_TICKS_MAX === 0 || PAUSE_TICKS_MAX % read.ticks === 0;
+      if (isDue && read.index === undefined) due.push(number);
+    }
+    return due;
   }
 
   add(resolve: Read['resolve'], reject: Read['reject']): number {
     this.#last += 1;
-    this.#reads.set(this.#last, { index: undefined, resolve, reject });
+    this.#reads.set(this.#last, { index: undefined, ticks: 0, resolve, reject });
     return this.#last;
   }
 

@@ -1,6 +1,6 @@
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
-import { decode } from './binary.js';
+import { decode } from '../binary.js';
 import { commandForm } from './forms.js';
 import { Submissions } from './submissions.js';
 

@@ -2,8 +2,8 @@
  * What one member has asked of its group and is not done yet. Each is passed to the leader until it
  * has taken effect, which it does once (GROUP-1).
  */
+import { ByteWriter, decode, encode } from '../binary.js';
 import { DistributionError } from '../errors.js';
-import { ByteWriter, decode, encode } from './binary.js';
 import { commandForm } from './forms.js';
 import type { GroupCommand, Session } from './group-state.js';
 import type { ResolvedRaftOptions } from './raft-options.js';

@@ -326,7 +326,7 @@ class ClusterSimulation {
       votersMax: this.#votersMax,
       // After some seconds, so that faults meet snapshots while they are written and sent.
       compaction: {
-        snapshotBytes: 256 << this.#random.below(6), trailingEntries: this.#random.below(32),
+        snapshotBytes: 1_024 << this.#random.below(4), trailingEntries: this.#random.below(32),
       },
     });
     machine.cluster = cluster;

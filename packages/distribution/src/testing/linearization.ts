@@ -152,11 +152,17 @@ class Search<State, Input, Output> {
     this.#steps += 1;
     const { input, outcome } = this.#operation(index);
     const { state, output } = this.#model.step(prefix.state, input);
-    const next = { ...prefix, previous: prefix, last: index, state };
-    if (outcome.kind !== 'returned') return { ...next, unknown: [...prefix.unknown, index] };
-    if (!isSame(output, outcome.output)) return undefined;
-    const returnedMax = Math.max(prefix.returnedMax, index);
-    return { ...next, dueCount: prefix.dueCount - 1, returnedMax };
+    const hasReturned = outcome.kind === 'returned';
+    if (hasReturned && !isSame(output, outcome.output)) return undefined;
+    const { dueCount, returnedMax, unknown } = prefix;
+    return {
+      previous: prefix,
+      last: index,
+      state,
+      dueCount: hasReturned ? dueCount - 1 : dueCount,
+      returnedMax: hasReturned ? Math.max(returnedMax, index) : returnedMax,
+      unknown: hasReturned ? unknown : [...unknown, index],
+    };
   }
 
   /** Notes an order as tried; `returned` is what its `previous` could be extended by. */

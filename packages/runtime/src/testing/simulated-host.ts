@@ -31,7 +31,7 @@ export class SimulatedHost {
   readonly #options: Required<SimulatedHostOptions>;
   readonly #disk: SimulatedDisk;
   #starts = 0;
-  #pending = new Set<Timer>();
+  #crashes = 0;
 
   constructor(options: SimulatedHostOptions) {
     this.name = options.name;
@@ -61,28 +61,18 @@ export class SimulatedHost {
 
   /** Ends the program between two of its steps: nothing of it runs any more. */
   async crash(): Promise<void> {
-    for (const timer of this.#pending) timer.cancel();
-    this.#pending = new Set();
+    this.#crashes += 1;
     this.#options.network.crash(this.name);
     await this.#disk.crash();
   }
 
   #timers(): Timers {
     const { timers, clockRate } = this.#options;
-    const pending = this.#pending;
-    const after = (delayMs: number, fire: () => void): Timer => {
-      const timer = timers.after(delayMs / clockRate, () => {
-        pending.delete(timer);
-        fire();
+    const crashes = this.#crashes;
+    const after = (delayMs: number, fire: () => void): Timer =>
+      timers.after(delayMs / clockRate, () => {
+        if (crashes === this.#crashes) fire();
       });
-      pending.add(timer);
-      return {
-        cancel: () => {
-          pending.delete(timer);
-          timer.cancel();
-        },
-      };
-    };
     return {
       after,
       sleep: (delayMs) => new Promise((resolve) => {

@@ -2,6 +2,7 @@
  * A network in virtual time. Frames take a while, in order; one that meets a cut ends its
  * connection, and both ends learn of it later. Where nothing is sent, nobody notices a cut.
  */
+import { bytePool } from '../byte-pool.js';
 import type {
   Connection, ConnectionHandler, Listener, Random, Timers, Transport,
 } from '../contract.js';
@@ -35,6 +36,8 @@ interface Listening {
   readonly refusals: RefusalCounts;
   connections: number;
 }
+
+const frames = bytePool(65_536);
 
 class SimulatedEnd implements Connection {
   readonly host: string;
@@ -70,10 +73,7 @@ class SimulatedEnd implements Connection {
     if (this.#isClosing || this.#isOver) throw connectionClosed(this.remote);
     requireRoom(frame, this.bufferedBytes, this.limits);
     this.bufferedBytes += frame.length;
-    // From Node's pool: a buffer of its own costs more than all else that is done with a frame.
-    const { buffer, byteOffset } = Buffer.allocUnsafe(frame.length);
-    const copy = new Uint8Array(buffer, byteOffset, frame.length);
-    copy.set(frame);
+    const copy = frames.copyOf(frame);
     this.#network.carry(this, () => {
       this.bufferedBytes -= copy.length;
       this.peer.take(copy);
@@ -119,7 +119,8 @@ export class SimulatedNetwork {
   readonly #delayMsMax: number;
   readonly #noticeMsMax: number;
   readonly #listening = new Map<string, Listening>();
-  readonly #cut = new Set<string>();
+  /** Whom each host does not reach. */
+  readonly #cut = new Map<string, Set<string>>();
   readonly #crashes = new Map<string, number>();
   readonly #extraMsMax = new Map<string, number>();
   #ends: SimulatedEnd[] = [];
@@ -133,7 +134,7 @@ export class SimulatedNetwork {
 
   /** Nothing comes from one host to another any more. */
   cut(from: string, to: string): void {
-    this.#cut.add(`${from} ${to}`);
+    this.#cut.set(from, new Set(this.#cut.get(from)).add(to));
   }
 
   heal(): void {
@@ -189,7 +190,7 @@ export class SimulatedNetwork {
   }
 
   #isCut(from: string, to: string): boolean {
-    return this.#cut.size > 0 && this.#cut.has(`${from} ${to}`);
+    return this.#cut.get(from)?.has(to) === true;
   }
 
   #crashesOf(host: string): number {

@@ -1,18 +1,37 @@
 /** Time that stands still until it is told to pass. */
 import assert from 'node:assert/strict';
-import { setImmediate as eventLoopTurn } from 'node:timers/promises';
+import { setImmediate } from 'node:timers';
 
 import type { Clock, Timers } from '../contract.js';
 import { TimerQueue } from '../timer-queue.js';
 
 const PENDING_MAX = 1_048_576;
 /** Calls between two turns of the event loop, each of which costs as much as several calls. */
-const CALLS_PER_TURN = 1_024;
+const CALLS_PER_TURN = 32;
 
-/** Node makes its next tick when no promise reaction is left. */
-const afterPromises = (): Promise<void> => new Promise((resolve) => {
-  process.nextTick(resolve);
-});
+/** Calls `step` until it gives false. Node runs all promise reactions between two immediates. */
+function repeat(step: () => boolean): Promise<void> {
+  return new Promise((resolve, reject) => {
+    let left = 0;
+    let isOver = false;
+    const schedule = (): void => {
+      for (; left < CALLS_PER_TURN; left += 1) setImmediate(next);
+    };
+    const next = (): void => {
+      if (isOver) return;
+      left -= 1;
+      try {
+        isOver = !step();
+      } catch (error) {
+        isOver = true;
+        reject(error as Error);
+      }
+      if (isOver) resolve();
+      else if (left === 0) schedule();
+    };
+    schedule();
+  });
+}
 
 /** A clock and its timers, moved by the test. */
 export interface VirtualTime {
@@ -89,10 +108,7 @@ export function virtualTime({ wallOriginMs = 0 }: VirtualTimeOptions = {}): Virt
     },
     run: async (ms) => {
       const untilMs = targetAfter(ms);
-      await eventLoopTurn();
-      for (let calls = 1; fireNext(untilMs); calls += 1) {
-        await (calls % CALLS_PER_TURN === 0 ? eventLoopTurn() : afterPromises());
-      }
+      await repeat(() => fireNext(untilMs));
       nowMs = untilMs;
     },
   };

@@ -3,14 +3,16 @@
  * floats, so that all safe integers fit. A form writes a value and reads nothing but such a value.
  */
 import { RuntimeError } from '@ganglion/runtime';
-import { lengthAt } from '../packed.js';
+import { lengthAt } from './packed.js';
 
 const COUNT_BYTES = 8;
 const LENGTH_BYTES = 4;
 /** Values are written one after the other into buffers of this size. */
 const BUFFER_BYTES = 65_536;
 
-const SHORT_TEXT = 16;
+const SHORT_TEXT = 32;
+/** Short ASCII texts that were read, by a hash: the same few ids come in every message. */
+const recentTexts = Array.from({ length: 1_024 }, () => '');
 /** Numbers are read by way of these, which needs no view of what is read. */
 const SCRATCH_NUMBER = new Float64Array(1);
 const SCRATCH = new Uint8Array(SCRATCH_NUMBER.buffer);
@@ -34,7 +36,7 @@ export class ByteWriter {
     this.#at += 1;
   }
 
-  count(value: number): void {
+  float(value: number): void {
     this.#reserve(COUNT_BYTES);
     this.#numbers.setFloat64(this.#at, value, true);
     this.#at += COUNT_BYTES;
@@ -77,7 +79,7 @@ export class ByteWriter {
     return taken;
   }
 
-  /** Returns the bytes that it took. As in reading, a loop is cheaper for short ASCII. */
+  /** Returns the bytes that it took. A loop is cheaper for short ASCII. */
   #encode(value: string, at: number): number {
     for (let each = 0; each < value.length; each += 1) {
       const unit = value.charCodeAt(each);
@@ -118,10 +120,14 @@ export class ByteReader {
     return this.#bytes[this.#skip(1)] ?? 0;
   }
 
-  count(): number {
+  float(): number {
     const at = this.#skip(COUNT_BYTES);
     for (let each = 0; each < COUNT_BYTES; each += 1) SCRATCH[each] = this.#bytes[at + each] ?? 0;
-    const value = SCRATCH_NUMBER[0] ?? 0;
+    return SCRATCH_NUMBER[0] ?? 0;
+  }
+
+  count(): number {
+    const value = this.float();
     if (!Number.isSafeInteger(value) || value < 0) throw malformed(`${value} is no count`);
     // V8 keeps a number that was read as a float on the heap, in every object that gets it.
     return Math.trunc(value);
@@ -130,13 +136,17 @@ export class ByteReader {
   text(): string {
     const length = this.#length();
     const at = this.#skip(length);
-    let found = '';
-    // Most are short and ASCII: a loop is cheaper than a call of the decoder.
+    if (length > SHORT_TEXT) return this.#decode(at, length);
+    let hash = 0;
     for (let each = at; each < at + length; each += 1) {
-      const unit = this.#bytes[each] ?? 0;
-      if (unit >= 0x80 || length > SHORT_TEXT) return this.#decode(at, length);
-      found += String.fromCharCode(unit);
+      hash = (Math.imul(hash, 31) + (this.#bytes[each] ?? 0)) | 0;
     }
+    const slot = hash & (recentTexts.length - 1);
+    const known = recentTexts[slot] ?? '';
+    if (known.length === length && this.#spells(known, at)) return known;
+    const found = this.#decode(at, length);
+    const isAscii = found.length === length;
+    if (isAscii) recentTexts[slot] = found;
     return found;
   }
 
@@ -158,6 +168,13 @@ export class ByteReader {
 
   #length(): number {
     return lengthAt(this.#bytes, this.#skip(LENGTH_BYTES));
+  }
+
+  #spells(known: string, at: number): boolean {
+    for (let each = 0; each < known.length; each += 1) {
+      if (known.charCodeAt(each) !== this.#bytes[at + each]) return false;
+    }
+    return true;
   }
 
   #decode(at: number, length: number): string {
@@ -185,8 +202,12 @@ export interface Form<T> {
 export type FormsOf<T> = { readonly [Name in keyof T]-?: Form<T[Name]> };
 
 export const count: Form<number> = {
-  write: (to, value) => to.count(value),
+  write: (to, value) => to.float(value),
   read: (from) => from.count(),
+};
+export const float: Form<number> = {
+  write: (to, value) => to.float(value),
+  read: (from) => from.float(),
 };
 export const text: Form<string> = {
   write: (to, value) => to.text(value),
@@ -205,6 +226,30 @@ export const flag: Form<boolean> = {
   },
 };
 
+/** Reads only values that pass a check. */
+export function checked<T>(form: Form<T>, check: (value: T) => boolean): Form<T> {
+  return {
+    write: form.write,
+    read: (from) => {
+      const value = form.read(from);
+      if (!check(value)) throw malformed('a value is outside of its limits');
+      return value;
+    },
+  };
+}
+
+/** One of at most 256 values. */
+export function choiceOf<T>(values: readonly T[]): Form<T> {
+  return {
+    write: (to, value) => to.byte(values.indexOf(value)),
+    read: (from) => {
+      const at = from.byte();
+      if (at >= values.length) throw malformed(`there is no choice ${at}`);
+      return values[at] as T;
+    },
+  };
+}
+
 export function optional<T>(form: Form<T>): Form<T | undefined> {
   return {
     write: (to, value) => {
@@ -215,16 +260,17 @@ export function optional<T>(form: Form<T>): Form<T | undefined> {
   };
 }
 
-export function listOf<T>(form: Form<T>): Form<readonly T[]> {
+export function listOf<T>(form: Form<T>, lengthMax: number = Infinity): Form<readonly T[]> {
   return {
     write: (to, values) => {
-      to.count(values.length);
+      to.float(values.length);
       for (const value of values) form.write(to, value);
     },
     read: (from) => {
       const length = from.count();
       // Each takes a byte at least, so that a length alone makes no large list.
       if (length > from.left) throw malformed(`${length} values in ${from.left} bytes`);
+      if (length > lengthMax) throw malformed(`${length} values, the limit is ${lengthMax}`);
       const values: T[] = [];
       for (let at = 0; at < length; at += 1) values.push(form.read(from));
       return values;
@@ -242,19 +288,19 @@ export function pairOf<A, B>(first: Form<A>, second: Form<B>): Form<readonly [A,
   };
 }
 
+/**
+ * Compiled, so that V8 sees one shape and one callee at each field; a loop over the fields would
+ * see those of all records. Nothing but the fields' names enters the text.
+ */
 export function record<T extends object>(forms: FormsOf<T>): Form<T> {
-  const fields = (Object.entries(forms) as [keyof T, Form<T[keyof T]>][])
-    .map(([name, form]) => ({ name, form }));
-  return {
-    write: (to, value) => {
-      for (const { name, form } of fields) form.write(to, value[name]);
-    },
-    read: (from) => {
-      const value: Partial<T> = {};
-      for (const { name, form } of fields) value[name] = form.read(from);
-      return value as T; // every field is there
-    },
-  };
+  const names = Object.keys(forms).map((name) => JSON.stringify(name));
+  const writes = names.map((name, at) => `form${at}.write(to, value[${name}]);`);
+  const reads = names.map((name, at) => `${name}: form${at}.read(from)`);
+  const make = new Function(...names.map((_, at) => `form${at}`), `return {
+    write: (to, value) => { ${writes.join(' ')} },
+    read: (from) => ({ ${reads.join(', ')} }),
+  };`);
+  return make(...Object.values(forms)) as Form<T>;
 }
 
 /** Members of a union, told from each other by `kind`. */

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import { Reads } from './reads.js';
+
+it('a read is repeated ever more seldom, at once for another leader, until it is confirmed', () => {
+  const reads = new Reads(0);
+  const repeats = (leader: string, length: number): readonly number[] =>
+    Array.from({ length }, (_, at) => at + 1).filter(() => reads.tick(leader).length > 0);
+  reads.tick('a');
+  const read = reads.add(() => undefined, () => undefined);
+  expect(repeats('a', 28)).toEqual([1, 2, 4, 8, 16, 24]);
+  expect(repeats('b', 6)).toEqual([1, 2, 3, 5]);
+  reads.confirm(read, 1);
+  expect(repeats('c', 10)).toEqual([]);
+});

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 
 import type { Log, Random, Storage } from '../contract.js';
 import { seededRandom } from '../random.js';
+import { directFile } from './direct-file.js';
 import type { Files, OpenMode } from './files.js';
 import type { OpenFile } from './open-file.js';
 import { RECORD_HEADER_BYTES, writeRecord } from './log-format.js';
@@ -27,7 +28,12 @@ class ForgetfulDisk implements Files {
   #current = new Map<string, Inode>();
   #durable = new Map<string, Inode>();
   #callsLeft = Infinity;
+  readonly #isDirect: boolean;
   calls = 0;
+
+  constructor({ isDirect = false } = {}) {
+    this.#isDirect = isDirect;
+  }
 
   failAfter(calls: number): void {
     this.#callsLeft = calls;
@@ -59,7 +65,7 @@ class ForgetfulDisk implements Files {
       this.#current.set(path, inode);
     }
     if (mode === 'create') inode.current = new Uint8Array();
-    return this.#openFile(inode);
+    return this.#isDirect && mode === 'log' ? this.#openDirect(inode) : this.#openFile(inode);
   }
 
   async rename(from: string, to: string): Promise<void> {
@@ -109,6 +115,19 @@ class ForgetfulDisk implements Files {
     this.calls += 1;
   }
 
+  /** The power may fail within a write, which makes no other bytes durable than its own. */
+  #openDirect(inode: Inode): OpenFile {
+    const file = this.#openFile(inode);
+    return directFile(file, {
+      close: file.close,
+      write: async (blocks, offset) => {
+        await file.write(blocks, offset);
+        this.#call();
+        inode.durable = overwritten(inode.durable, blocks, offset);
+      },
+    });
+  }
+
   #openFile(inode: Inode): OpenFile {
     return {
       size: async () => inode.current.length,
@@ -119,11 +138,7 @@ class ForgetfulDisk implements Files {
       },
       write: async (bytes, offset) => {
         this.#call();
-        const size = Math.max(inode.current.length, offset + bytes.length);
-        const grown = new Uint8Array(size);
-        grown.set(inode.current);
-        grown.set(bytes, offset);
-        inode.current = grown;
+        inode.current = overwritten(inode.current, bytes, offset);
       },
       truncate: async (size) => {
         this.#call();
@@ -136,6 +151,13 @@ class ForgetfulDisk implements Files {
       close: async () => undefined,
     };
   }
+}
+
+function overwritten(content: Uint8Array, part: Uint8Array, offset: number): Uint8Array {
+  const grown = new Uint8Array(Math.max(content.length, offset + part.length));
+  grown.set(content);
+  grown.set(part, offset);
+  return grown;
 }
 
 /** Each sector as it was synced or as it was last written; the size is one of the two. */
@@ -186,6 +208,23 @@ async function truncateAndGoOn(disk: ForgetfulDisk, onTruncated?: () => void): P
   onTruncated?.();
   log.append(bytes('C'));
   await log.sync();
+}
+
+/** Batches of a short record and a long one, some of which are taken back. */
+async function writeUntilCrash(
+  log: Log, model: { readonly written: string[]; synced: number }, random: Random,
+): Promise<never> {
+  for (;;) {
+    for (const timesMax of [2, 200]) {
+      const record = `${random.u32()}`.repeat(1 + random.below(timesMax));
+      log.append(bytes(record));
+      model.written.push(record);
+    }
+    await log.sync();
+    model.synced = log.length - (random.below(4) === 0 ? 2 : 0);
+    await log.truncate(model.synced);
+    model.written.length = model.synced;
+  }
 }
 
 /** Calls of one undisturbed run, so that every one of them can be the last. */
@@ -296,6 +335,26 @@ describe('a crash at any call', () => {
     }
     // Batches end at 0, 4, 8 and 12; other lengths are torn ones.
     expect(kept.size).toBeGreaterThan(6);
+  });
+
+  it('LOG-1, LOG-2: so does one whose last block is rewritten, crash after crash', async () => {
+    let tornBatches = 0;
+    for (let seed = 0; seed < 20; seed += 1) {
+      const random = seededRandom(seed);
+      const disk = new ForgetfulDisk({ isDirect: true });
+      const model = { written: [] as string[], synced: 0 };
+      for (let crashes = 0; crashes < 10; crashes += 1) {
+        const log = await storageOn(disk, { root: '/root' }).openLog('log');
+        const found = await records(log);
+        expect(found).toEqual(model.written.slice(0, Math.max(found.length, model.synced)));
+        if (found.length > model.synced && found.length < model.written.length) tornBatches += 1;
+        Object.assign(model, { written: found, synced: found.length });
+        disk.failAfter(random.below(12));
+        await ignoringCrash(writeUntilCrash(log, model, random));
+        disk.restart(random);
+      }
+    }
+    expect(tornBatches).toBeGreaterThan(5);
   });
 
   it('LOG-1: what a killed process wrote and the next one has read is durable', async () => {

@@ -5,12 +5,12 @@ import { RaftStore } from './raft-store.js';
 const NAME = 'raft';
 const BOOT_FILE = `${NAME}/boot`;
 
-/** What a member of a group has on its disk, which is its own until `unlock`. */
+/** What a member of a group has on its disk, which is its own until `close`. */
 export interface MemberDisk {
   readonly store: RaftStore;
   /** Higher than that of any start before. */
   readonly boot: number;
-  readonly unlock: () => Promise<void>;
+  readonly close: () => Promise<void>;
 }
 
 /** @throws DistributionError DISTRIBUTION_STORAGE_IN_USE, DISTRIBUTION_LOG_CORRUPT */
@@ -27,7 +27,7 @@ export async function openDisk({ storage, founders, earlierBoots }: {
   try {
     const boot = await nextBoot(storage, earlierBoots);
     const store = await RaftStore.open({ storage, name: NAME, founders });
-    return { store, boot, unlock: () => lock.release() };
+    return { store, boot, close: () => store.close().finally(() => lock.release()) };
   } catch (error) {
     await lock.release();
     throw error;

@@ -245,6 +245,15 @@ describe('CLUSTER-C7: raft()', () => {
     });
   });
 
+  it('gives its storage back if it cannot begin', async () => {
+    const { pass } = await founded([]);
+    const founders = ['a'];
+    const start = async (options = {}) => running?.start('a', { founders, ...options });
+    const witness = { began: () => expect.fail('on purpose'), stepped: () => undefined };
+    await expect(start({ witness })).rejects.toThrow('on purpose');
+    expect(await pass(start().then((member) => member?.propose(bytes('x'))))).toBe(1);
+  });
+
   it('refuses more calls than may wait, and a storage of something else', async () => {
     const { member } = await founded(['a'], { pendingMax: 1 });
     const first = member('a').propose(bytes('x'));

@@ -30,7 +30,6 @@ import { RaftDriver } from './raft-driver.js';
 import { RaftNode } from './raft-node.js';
 import type { RaftOptions, ResolvedRaftOptions } from './raft-options.js';
 import { resolveRaftOptions } from './raft-options.js';
-import type { RaftStore } from './raft-store.js';
 import { Reads } from './reads.js';
 import { Source } from './source.js';
 import type { Content } from './submissions.js';
@@ -46,8 +45,7 @@ const SUBMIT_BYTES_MAX = 1_048_576;
 class RaftConsensus implements Consensus {
   readonly name = 'raft';
   readonly #options: ResolvedRaftOptions;
-  readonly #store: RaftStore;
-  readonly #unlock: () => Promise<void>;
+  readonly #closeDisk: () => Promise<void>;
   readonly #node: RaftNode;
   readonly #driver: RaftDriver;
   readonly #links: MessageLinks<GroupMessage>;
@@ -76,13 +74,12 @@ class RaftConsensus implements Consensus {
 
   constructor(
     options: ResolvedRaftOptions,
-    { store, boot, unlock }: MemberDisk,
+    { store, boot, close }: MemberDisk,
   ) {
     const { id, random, transport, clock, addressOf, trailingEntries } = options;
     const { stored } = store;
     this.#options = options;
-    this.#store = store;
-    this.#unlock = unlock;
+    this.#closeDisk = close;
     this.#boot = boot;
     // A leader may yet answer reads of earlier starts: their numbers are far from these.
     this.#reads = new Reads(random.fork(`reads of boot ${boot}`).u32() * 2 ** 20);
@@ -164,8 +161,7 @@ class RaftConsensus implements Consensus {
     this.#end(new DistributionError('DISTRIBUTION_STOPPED', 'the consensus was stopped'));
     await this.#driver.stop();
     await this.#links.close();
-    await this.#store.close();
-    await this.#unlock();
+    await this.#closeDisk();
   }
 
   #tick(): void {
@@ -388,11 +384,13 @@ class RaftConsensus implements Consensus {
  */
 export async function raft(options: RaftOptions): Promise<Consensus> {
   const resolved = resolveRaftOptions(options);
-  const consensus = new RaftConsensus(resolved, await openDisk(resolved));
+  const disk = await openDisk(resolved);
+  let consensus: RaftConsensus | undefined;
   try {
+    consensus = new RaftConsensus(resolved, disk);
     await consensus.start();
   } catch (error) {
-    await consensus.stop();
+    await (consensus === undefined ? disk.close() : consensus.stop());
     throw error;
   }
   return consensus;

@@ -179,11 +179,7 @@ export class ClusterNode implements Cluster {
       const known = this.#board.of(node);
       const heardMs = id === options.id ? nowMs : this.#heardMs.get(id) ?? 0;
       return {
-        id,
-        address,
-        number,
-        start,
-        state,
+        id, address, number, start, state,
         gpus: known?.report.gpus ?? [],
         lastHeartbeatMs: Math.max(heardMs, known?.measuredMs ?? 0),
         phiScore: swim.phi(id, nowMs),
@@ -206,11 +202,14 @@ export class ClusterNode implements Cluster {
     try {
       const command = encodeCommand({ kind: 'leave', id, boot });
       await this.#log.reached(await consensus.propose(command));
-      if (this.#log.registry.size > 0) await this.#farewell(options.quorumMs);
     } catch (error) {
-      this.#isLeaving = false;
-      throw error;
+      // A snapshot, or another member, may tell of the decision instead of its entry.
+      const isCommitted =
+        error instanceof DistributionError && error.code === 'DISTRIBUTION_OUTCOME_UNKNOWN';
+      this.#isLeaving = isCommitted || this.#isOver;
+      if (!this.#isLeaving) throw error;
     }
+    if (this.#log.registry.size > 0) await this.#farewell(options.quorumMs);
     await this.stop();
   }
 

@@ -244,6 +244,20 @@ it('an address that is taken is said so', async () => {
 });
 
 describe('leave', () => {
+  it('stops a node that learns of the decision from a snapshot', async () => {
+    const compaction = { snapshotBytes: 1, trailingEntries: 0 };
+    const { machines, nodes } = await started(['a', 'b', 'c'], new ClusterMachines({ compaction }));
+    const [a, , c] = nodes as [Cluster, Cluster, Cluster];
+    await machines.time.run(1_000);
+    const left = c.leave();
+    // Confirmed with the read of `leave`: its command reaches the leader, and nothing comes back.
+    await machines.pass(c.consensus.read().then(() => machines.network.cut('a', 'c')));
+    await machines.until(() => a.consensus.members().length === 2);
+    machines.network.heal();
+    await machines.pass(left);
+    expect(await c.ended).toBe(undefined);
+  });
+
   it('is a decision after which the others go on, whoever leads', async () => {
     const { machines, nodes: [a, b, c] } = await started(['a', 'b', 'c']);
     await machines.pass(a?.leave() ?? Promise.resolve());

@@ -23,6 +23,7 @@ describe('CLUSTER-C2: so do clusters most of whose nodes observe', () => {
       const programs = [storeProgram, leaseProgram];
       const report = await simulateCluster({ seed, nodes, votersMax, windows, programs });
       expect(report.violations, `seed ${seed}`).toEqual([]);
+      expect(report.counts['snapshotsInstalled'], `seed ${seed}`).toBeGreaterThan(0);
       expect(report.counts['leasesOfObservers'], `seed ${seed}`).toBeGreaterThan(0);
     }
   });

@@ -19,6 +19,7 @@ import { DistributionError } from '../errors.js';
 import { swimPresets } from '../membership/options.js';
 import type { ClusterProgram, ProgramMaker } from './cluster-program.js';
 import { Degradation } from './degradation.js';
+import { disagreementOf } from './disagreement.js';
 import { RaftSafety } from './raft-safety.js';
 import { Trace } from './trace.js';
 
@@ -33,6 +34,11 @@ export interface ClusterSimulationOptions {
    * @default all kinds
    */
   readonly faults?: readonly Fault[];
+  /**
+   * How many machines they happen to, from the first on.
+   * @default all
+   */
+  readonly victims?: number;
   /**
    * As `ClusterOptions` has it.
    * @default 7
@@ -107,13 +113,16 @@ class ClusterSimulation {
   readonly #degradation: Degradation;
   readonly #programs: readonly ClusterProgram[];
   readonly #faults: readonly Fault[];
+  readonly #victims: number;
   readonly #votersMax: number;
   #isHealed = false;
 
   constructor({
-    seed, nodes, faults = FAULTS, votersMax = clusterDefaults.votersMax, programs = [],
+    seed, nodes, faults = FAULTS, victims = nodes, votersMax = clusterDefaults.votersMax,
+    programs = [],
   }: ClusterSimulationOptions) {
     this.#faults = faults;
+    this.#victims = victims;
     this.#votersMax = votersMax;
     this.#random = seededRandom(seed);
     this.#degradation = new Degradation(this.#random.fork('degradation'));
@@ -211,7 +220,7 @@ class ClusterSimulation {
   }
 
   #missing(sinceMs: number): string | undefined {
-    const disagreement = this.#disagreement();
+    const disagreement = disagreementOf(this.#machines, this.#votersMax);
     if (disagreement !== undefined) return disagreement;
     for (const program of this.#programs) {
       const missing = program.missing(sinceMs);
@@ -231,28 +240,8 @@ class ClusterSimulation {
     }
   }
 
-  /** What is still missing until all nodes see all others under the same numbers. */
-  #disagreement(): string | undefined {
-    const [views, groups] = [new Set<string>(), new Set<string>()];
-    for (const { id, cluster } of this.#machines) {
-      if (cluster === undefined) return `${id} is no member`;
-      const nodes = cluster.nodes();
-      views.add(nodes.map((node) => `${node.id} ${node.number} ${node.address} ${node.state}`)
-        .join(', '));
-      const members = cluster.consensus.members().toSorted();
-      groups.add(members.join(' '));
-      if (members.length !== Math.min(this.#machines.length, this.#votersMax)) {
-        return `${id} has the group ${members.join(' ')}`;
-      }
-      const dead = nodes.find(({ state }) => state !== 'alive');
-      if (dead !== undefined) return `${id} suspects ${dead.id}`;
-    }
-    if (groups.size > 1) return `there are the groups ${[...groups].join(' and ')}`;
-    return views.size === 1 ? undefined : `there are views ${[...views].join(' and ')}`;
-  }
-
   async #fail(fault: Fault): Promise<void> {
-    const machine = this.#any();
+    const machine = this.#any(this.#victims);
     this.#note(`${fault} ${machine.id}`);
     if (fault === 'heal') this.#network.heal();
     else if (fault === 'cut') this.#network.cut(machine.id, this.#any().id);
@@ -374,8 +363,8 @@ class ClusterSimulation {
     if (!isExpected) this.#violate(`${id} ended: ${String(error)}`);
   }
 
-  #any(): Machine {
-    return this.#machines[this.#random.below(this.#machines.length)] as Machine; // there are some
+  #any(count = this.#machines.length): Machine {
+    return this.#machines[this.#random.below(count)] as Machine; // there are some
   }
 
   #note(event: string): void {

@@ -42,7 +42,7 @@ test('CLUSTER-C9: a seed gives the same run again, actors included', async () =>
   expect((await simulateActors({ ...options, seed: 2 })).trace).not.toBe(first.trace);
 });
 
-interface Fault extends Pick<ActorSimulationOptions, 'faults' | 'breakage'> {
+interface Fault extends Pick<ActorSimulationOptions, 'faults' | 'victims' | 'breakage'> {
   readonly what: string;
   /** What is told of it. */
   readonly sentence: RegExp;
@@ -93,6 +93,7 @@ const FAULTS: readonly Fault[] = [
       }),
     },
     faults: ['isolate'],
+    victims: 1, // the others keep a majority for as long as a lease takes to pass on
     sentence: /^one holder: a turn of epoch \d+ on n\d\.\d+ came after one of epoch \d+ on n\d/,
   },
   {
@@ -111,12 +112,11 @@ const FAULTS: readonly Fault[] = [
 /** Seeds until the fault has had its chance. */
 const TRIES = 20;
 
-test.each(FAULTS)('$what is found', async ({ sentence, faults, breakage }) => {
+test.each(FAULTS)('$what is found', async ({ what, sentence, ...fault }) => {
   let found: string | undefined;
   for (let seed = 1; seed <= TRIES && found === undefined; seed += 1) {
-    const options = { seed, nodes: 3, windows: 2, ...(breakage && { breakage }) };
-    const { violations } = await simulateActors({ ...options, ...(faults && { faults }) });
+    const { violations } = await simulateActors({ seed, nodes: 3, windows: 2, ...fault });
     found = violations.find((violation) => sentence.test(violation));
   }
-  expect(found).toMatch(sentence);
+  expect(found, what).toMatch(sentence);
 });

@@ -20,31 +20,12 @@ import { ASK_MS } from './entrance.js';
 import { LoadBoard } from './load-board.js';
 import { LoadReporter } from './load-reporter.js';
 import type { ClusterMessage, RegistryDigest, RegistrySnapshot } from './messages.js';
-import type { ResolvedClusterOptions } from './options.js';
-import type { NodeStart, RegisteredNode, RegistryChange } from './registry.js';
+import type { ClusterNodeParts } from './node-parts.js';
+import type { RegisteredNode, RegistryChange } from './registry.js';
 import { RegistryCheck } from './registry-check.js';
 import { encodeCommand, RegistryLog } from './registry-log.js';
 import { isMet, Roll, startOf } from './roll.js';
 import type { ClusterEvent, ClusterMember } from './roll.js';
-import type { SeedList } from './seed-list.js';
-
-export interface ClusterNodeParts {
-  readonly options: ResolvedClusterOptions;
-  /** Id of the cluster. */
-  readonly cluster: string;
-  readonly start: NodeStart;
-  readonly port: Port;
-  readonly swim: SwimNode;
-  /** Rejects calls when there is no leader. */
-  readonly consensus: Consensus;
-  /** The same for the layers above, who may stop it. */
-  readonly shared: Consensus;
-  readonly seedList: SeedList;
-  readonly send: (address: string, message: ClusterMessage) => void;
-  readonly sendAll: (addresses: readonly string[], message: ClusterMessage) => void;
-  /** Ends what this node was made with. */
-  readonly close: () => Promise<void>;
-}
 
 /** See the file's header. */
 export class ClusterNode implements Cluster {
@@ -195,7 +176,7 @@ export class ClusterNode implements Cluster {
   }
 
   async leave(): Promise<void> {
-    const { options, start, consensus } = this.#parts;
+    const { start, consensus } = this.#parts;
     const { id, boot } = start;
     await consensus.read(); // or the decision might be made much later, when it is unwanted
     this.#isLeaving = true;
@@ -209,7 +190,7 @@ export class ClusterNode implements Cluster {
       this.#isLeaving = isCommitted || this.#isOver;
       if (!this.#isLeaving) throw error;
     }
-    if (this.#log.registry.size > 0) await this.#farewell(options.quorumMs);
+    await this.#farewell();
     await this.stop();
   }
 
@@ -221,8 +202,10 @@ export class ClusterNode implements Cluster {
     const { cluster, start, options } = this.#parts;
     if (this.#stopping !== undefined) return;
     if (message.kind === 'join') void this.#admission.join(message);
-    else if (message.kind === 'earlierStarts' && message.boot === start.boot) this.#end();
-    else if (message.kind === 'refused' && message.boot === start.boot) {
+    else if (message.kind === 'earlierStarts' && message.boot === start.boot) {
+      // Or it is a late answer to what the entrance asked.
+      if (message.starts >= start.start) this.#end();
+    } else if (message.kind === 'refused' && message.boot === start.boot) {
       this.#refuse(message.reason);
     } else if (!('cluster' in message) || message.cluster !== cluster) return;
     else if (message.kind === 'memberCheck') this.#admission.check(message);
@@ -311,9 +294,11 @@ export class ClusterNode implements Cluster {
   }
 
   /** Waits until the others go on without this node; if they do not say so, the decision stands. */
-  async #farewell(limitMs: number): Promise<void> {
+  async #farewell(): Promise<void> {
+    if (this.#log.registry.size === 0) return;
+    const { timers, quorumMs } = this.#parts.options;
     await new Promise<void>((resolve) => {
-      const timer = this.#parts.options.timers.after(limitMs, resolve);
+      const timer = timers.after(quorumMs, resolve);
       this.#letGo = () => {
         timer.cancel();
         resolve();
@@ -380,8 +365,11 @@ export class ClusterNode implements Cluster {
     if (this.#self !== undefined) this.#roll.end(kind, this.#self);
     if (this.#isLeaving) return;
     const { id, cluster } = this.#parts.options;
-    this.#fail(new DistributionError('DISTRIBUTION_STOPPED',
-      `the cluster ${cluster} has removed ${id}: start it again to join anew`));
+    const reason = new DistributionError('DISTRIBUTION_STOPPED',
+      `the cluster ${cluster} has removed ${id}: start it again to join anew`);
+    // A leave that was rejected has taken effect after all: the others may need this node's vote.
+    if (kind === 'left') void this.#farewell().then(() => this.#fail(reason));
+    else this.#fail(reason);
   }
 
   /** Stops by itself; whoever calls `stop` hears of what goes wrong with that. */
@@ -392,6 +380,7 @@ export class ClusterNode implements Cluster {
 
   async #stop(reason: Error | undefined): Promise<void> {
     this.#timer?.cancel();
+    this.#letGo?.();
     this.#stopping ??= this.#parts.close().finally(() => this.#onEnded(reason));
     await this.#stopping;
   }

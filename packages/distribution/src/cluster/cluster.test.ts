@@ -4,7 +4,9 @@ import type { ClusterOperation, Consensus } from '../contract.js';
 import { FailingStorage } from '../fixtures/failing-storage.js';
 import { ClusterMachines, MEASURED } from '../fixtures/cluster-machines.js';
 import { requiresConsensus } from '../operations.js';
+import type { ClusterNode } from './cluster-node.js';
 import type { Cluster } from './cluster.js';
+import { Entrance } from './entrance.js';
 
 // Minutes of virtual time take their seconds on a busy machine.
 vi.setConfig({ testTimeout: 30_000 });
@@ -61,6 +63,20 @@ describe('CLUSTER-C1: a cluster is born once', () => {
     expect(b.number).toBe(4);
     expect(await machines.pass(b.consensus.propose(Uint8Array.of(1)))).toBeGreaterThan(4);
     await machines.pass(b.leave());
+  });
+
+  it('a node with a new disk stays when it is told late of the old one\'s starts', async () => {
+    const { machines, nodes: [a] } = await started(['a', 'b', 'c']);
+    await machines.crash('b');
+    machines.replace('b');
+    await machines.until(() => a?.nodes().length === 2);
+    const heard = vi.spyOn(Entrance.prototype, 'receive');
+    const b = await machines.pass(machines.join('b')) as ClusterNode;
+    const answers = heard.mock.calls.flat().filter(({ kind }) => kind === 'earlierStarts');
+    heard.mockRestore();
+    expect(answers).not.toEqual([]);
+    for (const answer of answers) b.receive(answer);
+    await machines.pass(b.consensus.read());
   });
 
   it('two nodes with one id: the second is refused', async () => {
@@ -244,6 +260,19 @@ it('an address that is taken is said so', async () => {
 });
 
 describe('leave', () => {
+  it('that takes effect after it was rejected still hands the group over', async () => {
+    const { machines, nodes } = await started(['a', 'b', 'c']);
+    const [a, b] = nodes as [Cluster, Cluster];
+    await machines.time.run(1_000);
+    await machines.crash('c');
+    const left = a.leave();
+    await machines.pass(a.consensus.read().then(() => machines.network.cut('a', 'b')));
+    await expect(machines.pass(left)).rejects.toMatchObject({ code: 'DISTRIBUTION_NO_QUORUM' });
+    machines.network.heal();
+    expect(await machines.pass(a.ended)).toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
+    await machines.pass(b.consensus.propose(Uint8Array.of(1)));
+  });
+
   it('stops a node that learns of the decision from a snapshot', async () => {
     const compaction = { snapshotBytes: 1, trailingEntries: 0 };
     const { machines, nodes } = await started(['a', 'b', 'c'], new ClusterMachines({ compaction }));

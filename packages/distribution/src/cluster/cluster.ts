@@ -50,7 +50,8 @@ export interface Cluster {
   onChange(listener: (event: ClusterEvent) => void): () => void;
   /**
    * Leaves for good, by a decision of the cluster, and stops. The same node may join again later.
-   * @throws DistributionError DISTRIBUTION_NO_QUORUM if nobody can decide; then the node goes on
+   * @throws DistributionError DISTRIBUTION_NO_QUORUM if nobody can decide; then the node goes on,
+   *   and stops by itself if the decision is made later
    */
   leave(): Promise<void>;
   /**

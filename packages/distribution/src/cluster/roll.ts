@@ -63,6 +63,7 @@ function stateOf(
 /** See the file's header. */
 export class Roll {
   readonly #met = new Map<string, Met>();
+  #list: readonly Met[] | undefined;
   readonly #tell: (event: ClusterEvent) => void;
 
   constructor(tell: (event: ClusterEvent) => void) {
@@ -71,7 +72,8 @@ export class Roll {
 
   /** The members that were met, by their id. */
   get list(): readonly Met[] {
-    return [...this.#met.values()].toSorted((a, b) => (a.node.id < b.node.id ? -1 : 1));
+    this.#list ??= [...this.#met.values()].toSorted((a, b) => (a.node.id < b.node.id ? -1 : 1));
+    return this.#list;
   }
 
   isAlive(id: string): boolean {
@@ -85,6 +87,7 @@ export class Roll {
     const before = this.#met.get(node.id);
     const { address } = fact;
     this.#met.set(node.id, { node, state, address });
+    this.#list = undefined;
     if (before?.state === state && before.node.boot === node.boot) return;
     this.#tell({ kind: state, id: node.id, number: node.number, address });
   }
@@ -93,6 +96,7 @@ export class Roll {
   end(kind: 'left' | 'removed', { id, number }: RegisteredNode): void {
     const address = this.#met.get(id)?.address ?? '';
     this.#met.delete(id);
+    this.#list = undefined;
     this.#tell({ kind, id, number, address });
   }
 }

@@ -324,6 +324,7 @@ class ClusterSimulation {
     if (this.#clusters.size > 1) this.#violate('one cluster: a second one was founded');
     this.#assign(cluster.number, `${id} start ${starts}`);
     cluster.onChange((event) => this.#hear(machine, event));
+    void cluster.ended.then((reason) => reason && this.#restart(machine, reason));
     const member = { id, start: starts, nodes: this.#machines.length, parts, cluster };
     await Promise.all(this.#programs.map((program) => program.run(member)));
   }
@@ -341,11 +342,14 @@ class ClusterSimulation {
     if (kind === 'alive' || kind === 'suspect') return;
     machine.ended.add(number);
     this.#removed.add(number);
-    const { starts, cluster } = machine;
-    if (cluster?.number !== number) return;
-    // It has been removed and stops; whoever watches the process starts another.
+  }
+
+  /** A node has stopped by itself; whoever watches the process starts another. */
+  #restart(machine: Machine, reason: Error): void {
+    const { starts } = machine;
+    if (!reason.message.includes('has removed')) this.#violate(`${machine.id} ended: ${reason}`);
     this.#time.timers.after(PAUSE_MS, () => {
-      if (kind === 'removed' && machine.starts === starts) void this.#crash(machine);
+      if (machine.starts === starts) void this.#crash(machine);
     });
   }
 

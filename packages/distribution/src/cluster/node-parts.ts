@@ -1,0 +1,26 @@
+import type { Consensus } from '../contract.js';
+import type { Port } from '../links/port.js';
+import type { SwimNode } from '../membership/swim-node.js';
+import type { ClusterMessage } from './messages.js';
+import type { ResolvedClusterOptions } from './options.js';
+import type { NodeStart } from './registry.js';
+import type { SeedList } from './seed-list.js';
+
+/** What a `ClusterNode` is made of. */
+export interface ClusterNodeParts {
+  readonly options: ResolvedClusterOptions;
+  /** Id of the cluster. */
+  readonly cluster: string;
+  readonly start: NodeStart;
+  readonly port: Port;
+  readonly swim: SwimNode;
+  /** Rejects calls when there is no leader. */
+  readonly consensus: Consensus;
+  /** The same for the layers above, who may stop it. */
+  readonly shared: Consensus;
+  readonly seedList: SeedList;
+  readonly send: (address: string, message: ClusterMessage) => void;
+  readonly sendAll: (addresses: readonly string[], message: ClusterMessage) => void;
+  /** Ends what this node was made with. */
+  readonly close: () => Promise<void>;
+}

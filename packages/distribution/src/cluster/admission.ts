@@ -47,6 +47,10 @@ export class Admission {
       await consensus.read();
       await log.reached(consensus.status().committedIndex);
       if (this.#mustWait(node)) return undefined;
+      // Not left to the log: if the old disk's removal came first there, the new one would be in
+      // before the group has let go of its id, and would vote without what it had promised.
+      const refusal = log.registry.refusal(node);
+      if (refusal !== undefined) return refusal;
       await log.reached(await consensus.propose(encodeCommand({ kind: 'join', ...node })));
       return log.registry.has(node) ? undefined : log.registry.refusal(node);
     } catch (error) {

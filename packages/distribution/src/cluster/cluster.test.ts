@@ -54,6 +54,15 @@ describe('CLUSTER-C1: a cluster is born once', () => {
     });
   });
 
+  it('the join of a new disk stays out of the log, where a removal might overtake it', async () => {
+    const { machines, nodes: [a] } = await started(['a', 'b', 'c']);
+    const before = a?.consensus.status().committedIndex;
+    await machines.crash('b');
+    machines.replace('b');
+    await expect(machines.pass(machines.join('b'))).rejects.toThrow('another disk');
+    expect(a?.consensus.status().committedIndex).toBe(before);
+  });
+
   it('a node with a new disk is taken in once the old one was removed, and has a say', async () => {
     const { machines, nodes: [a] } = await started(['a', 'b', 'c']);
     await machines.crash('b');

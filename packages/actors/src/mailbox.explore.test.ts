@@ -17,7 +17,6 @@ import { describe, expect, it } from 'vitest';
 import { idLow } from './actor-id.js';
 import type { AnyBehaviour } from './contract.js';
 import { fieldsTeller } from './generated/senders.js';
-import { newTurnRecord, turnFunction } from './generated/turns.js';
 import { viewClass } from './generated/views.js';
 import { i32 } from './kinds.js';
 import { ActorBlock, MessageSlot, SystemBlock, ThreadBlock } from './layouts.js';
@@ -35,6 +34,8 @@ import {
 } from './phases.js';
 import { Relations } from './relations.js';
 import { Sleeper } from './sleeper.js';
+import { createNewBlocks } from './new-blocks.js';
+import type { NewBlocks } from './new-blocks.js';
 import { spawnActor } from './spawn.js';
 import type { IdWords } from './spawn.js';
 import type { ActorThread } from './thread.js';
@@ -152,15 +153,18 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
   const memory = memoryOver(words);
   const mail = new Mailboxes(memory, index, String);
   const programs: unknown[] = [];
-  const thread = {
+  const thread: ActorThread = {
     index,
     words,
     longs: longsOver(words),
     mail,
     memory,
     programs,
-    turns: newTurnRecord(),
     programFor: () => 0,
+    blockOf: () => BLOCK,
+    get newBlocks(): NewBlocks {
+      return createNewBlocks(thread);
+    },
     relations: new Relations({ words, plan, thread: index }, mail.notices),
     asks: { reject: () => undefined },
     waits: { size: 0 },
@@ -183,10 +187,10 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
   const dispatched = { View, handler, isValue: false, isLent: false, isReply: false, refs: [] };
   programs.push({
     stateLayout: { fields: [], bytes: 0 },
-    StateView: undefined,
+    StateView: View,
     stateRefs: [],
     code: {},
-    turn: turnFunction(thread, [dispatched], false),
+    dispatched: [dispatched],
   });
   const tell = fieldsTeller(thread, layout, 0, 'Noted');
   return {

@@ -1,15 +1,15 @@
 /** A behaviour as one thread runs it: layouts placed, views and senders generated. */
+import type { Asking } from './asking.js';
 import type { AnyBehaviour, BehaviourCode } from './contract/behaviour.js';
 import { ActorsError } from './errors.js';
 import type { DropCounts } from './drop-counts.js';
+import type { DispatchedMessage, DispatchScope } from './generated/dispatch.js';
 import {
-  askClass, fieldsChecker, fieldsOpener, fieldsTeller, referenceTeller, tellClass,
+  askClass, fieldsChecker, fieldsOpener, fieldsRequester, fieldsTeller, referenceTeller, tellClass,
 } from './generated/senders.js';
-import type { Opener, SendScope, TargetObject, Teller } from './generated/senders.js';
+import type { Opener, Requester, SendScope, TargetObject, Teller } from './generated/senders.js';
 import { stateWriter } from './generated/states.js';
 import type { StateWriter } from './generated/states.js';
-import { turnFunction } from './generated/turns.js';
-import type { DispatchedMessage, Turn, TurnScope } from './generated/turns.js';
 import { EXPIRED, viewClass } from './generated/views.js';
 import type { FieldsViewObject, ViewScope } from './generated/views.js';
 import type {
@@ -26,12 +26,17 @@ import { ACTOR_HEAP_SIZE_MAX, INLINE_BYTES } from './limits.js';
 import { layoutFields, refsOf } from './message-layout.js';
 import type { FieldsLayout } from './message-layout.js';
 
-/** One message of a program. */
-export interface CompiledMessage {
-  readonly name: string;
-  readonly index: number;
+/** The ways to send one message. */
+export interface Senders {
   readonly open: Opener;
   readonly tell: Teller;
+  readonly request: Requester;
+}
+
+/** One message of a program. */
+export interface CompiledMessage extends Senders {
+  readonly name: string;
+  readonly index: number;
   /** @throws ActorsError ACTORS_FIELD_INVALID where `tell` would */
   readonly checkFields: (payload: unknown) => void;
   /** Names of its fields; undefined for a value. */
@@ -48,7 +53,7 @@ export interface Program {
   readonly code: BehaviourCode;
   readonly messages: readonly CompiledMessage[];
   /** Of the messages, by index. */
-  readonly views: readonly (new () => FieldsViewObject)[];
+  readonly dispatched: readonly DispatchedMessage[];
   readonly stateLayout: FieldsLayout | undefined;
   readonly StateView: (new () => FieldsViewObject) | undefined;
   /** Of a behaviour with shared state. */
@@ -57,21 +62,14 @@ export interface Program {
   readonly stateRefs: readonly number[];
   readonly TellTarget: new (low: number, high: number) => TargetObject;
   readonly AskTarget: new (low: number, high: number) => TargetObject;
-  readonly turn: Turn;
 }
 
 /** What a program needs of its thread. */
-export interface ProgramScope extends SendScope, TurnScope, ViewScope {
+export interface ProgramScope extends SendScope, DispatchScope, ViewScope {
   readonly dropped: DropCounts;
   readonly references: References;
   openValue(low: number, high: number, message: number, value: unknown): number;
-  ask(
-    low: number,
-    high: number,
-    message: CompiledMessage,
-    payload: unknown,
-    options: unknown,
-  ): Promise<unknown>;
+  readonly ask: Asking;
   reply(payloadWord: number, message: CompiledMessage, result: unknown): void;
 }
 
@@ -106,15 +104,16 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
       ? VALUE_LAYOUT
       : layoutFields(owner, request as Fields, INLINE_BYTES);
     if (isReply(kind)) checkResult(owner, kind.result);
-    const { open, tell } = isValue(request)
+    const senders = isValue(request)
       ? valueSenders(scope, index, behaviour.code.state === undefined)
       : {
-          open: fieldsOpener(scope, layout, index, owner),
+          ...stepwiseSenders(scope, fieldsOpener(scope, layout, index, owner)),
           tell: fieldsTeller(scope, layout, index, owner),
+          ...(isReply(kind) && { request: fieldsRequester(scope, layout, index, owner) }),
         };
     const bare = !isValue(request) && Object.keys(request).length === 0;
     const message: CompiledMessage = {
-      name, index, open, tell,
+      name, index, ...senders,
       checkFields: fieldsChecker(scope, layout, owner),
       fields: isValue(request) ? undefined : layout.fields.map((field) => field.name),
       bare,
@@ -146,27 +145,28 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
     behaviour,
     code: behaviour.code,
     messages,
-    views: dispatched.map(({ View }) => View),
+    dispatched,
     stateLayout,
     StateView: stateLayout && viewClass(scope, stateLayout),
     writeState: stateLayout && stateWriter(scope, stateLayout, behaviour.name),
     stateRefs: stateLayout === undefined ? [] : refsOf(stateLayout),
-    TellTarget: tellTargetOf(messages, behaviour, scope),
-    AskTarget: askClass(scope, messages.filter(({ result }) => result !== undefined)),
-    turn: turnFunction(scope, dispatched, stateLayout !== undefined),
+    ...targetsOf(messages, behaviour, scope),
   };
 }
 
-/** The class of `ref.tell`. */
-export function tellTargetOf(
+/** The classes of `ref.tell` and `ref.ask`. */
+export function targetsOf(
   messages: readonly CompiledMessage[],
   { code }: AnyBehaviour,
   scope: ProgramScope,
-): Program['TellTarget'] {
+): Pick<Program, 'TellTarget' | 'AskTarget'> {
   const drops = code.mailbox === 'dropNewest';
   const tellers = messages.map(({ name, tell }) =>
     [name, drops ? dropping(scope, tell) : tell] as const);
-  return tellClass(scope, Object.fromEntries(tellers));
+  return {
+    TellTarget: tellClass(scope, Object.fromEntries(tellers)),
+    AskTarget: askClass(scope, messages.filter(({ result }) => result !== undefined)),
+  };
 }
 
 /** A teller that counts what a full mailbox refuses, and goes on. */
@@ -182,20 +182,24 @@ function dropping(scope: ProgramScope, tell: Teller): Teller {
 }
 
 /** The senders of an untyped value. @param isIsolate whether the receiver's state is (ACTORS-O7) */
-function valueSenders(
-  scope: ProgramScope,
-  message: number,
-  isIsolate: boolean,
-): { readonly open: Opener; readonly tell: Teller } {
+function valueSenders(scope: ProgramScope, message: number, isIsolate: boolean): Senders {
   const { references } = scope;
   const open: Opener = isIsolate
     ? (low, high, value) => references.open(low, high, message, value)
     : (low, high, value) => scope.openValue(low, high, message, value);
-  const tell: Teller =
-    isIsolate && !references.isChecked
-      ? referenceTeller(scope, references, message)
-      : (low, high, value) => scope.send(low, open(low, high, value));
-  return { open, tell };
+  const senders = stepwiseSenders(scope, open);
+  if (!isIsolate || references.isChecked) return senders;
+  return { ...senders, tell: referenceTeller(scope, references, message) };
+}
+
+/** Senders that go through the thread's `send`, without a generated post. */
+export function stepwiseSenders(scope: SendScope, open: Opener): Senders {
+  return {
+    open,
+    tell: (low, high, payload) => scope.send(low, open(low, high, payload)),
+    request: (low, high, payload, ticket, replySlot) =>
+      scope.sendRequest(low, open(low, high, payload), ticket, replySlot),
+  };
 }
 
 /** A late reply is ignored (TURN-2). */

@@ -19,7 +19,7 @@ import type { ReturnedLetter } from './contract/letters.js';
 import type { DeadLetterCause } from './contract/inspection.js';
 import { CAUSES } from './dead-letters.js';
 import { ActorsError } from './errors.js';
-import { isThenable } from './generated/turns.js';
+import { isThenable } from './generated/dispatch.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import { BY_REFERENCE, HOLDS_REFS, payloadKind, Phase, RETURNED_MESSAGE } from './phases.js';
 import type { Program } from './program.js';
@@ -159,12 +159,12 @@ function readLetter(thread: ActorThread, slot: number): ReturnedLetter {
 /** @throws UnknownBehaviours as a handler's message does */
 function readPayload(
   thread: ActorThread,
-  { messages, views }: Program,
+  { messages, dispatched }: Program,
   index: number,
   slot: number,
 ): unknown {
   const names = messages[index]?.fields;
-  const View = views[index];
+  const View = dispatched[index]?.View;
   if (names === undefined || View === undefined) return thread.readValue(slot);
   const view = new View();
   view.at = thread.payloadWord(slot);

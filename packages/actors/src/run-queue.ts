@@ -70,6 +70,8 @@ export class RunQueue implements WorkerQueue {
       return this.popAhead();
     if (head === this.tail) return 0;
     this.head = (head + 1) | 0;
+    // Or a short queue would walk through all of its ring, and through the caches.
+    if (this.head === this.tail) this.head = this.tail = 0;
     this.inRow = 0;
     if (this.due !== 0) this.due -= 1;
     return this.others[head & this.mask];

@@ -7,14 +7,14 @@
 import type { Clock, Codec, Random, Timers } from '@ganglion/runtime/contract';
 import { indexOfId } from './actor-id.js';
 import { AskTable } from './ask-table.js';
+import { createAsking } from './asking.js';
+import type { Asking } from './asking.js';
 import type { AnyBehaviour } from './contract/behaviour.js';
 import { BehaviourDirectory } from './behaviour-directory.js';
 import { DeadLetters } from './dead-letters.js';
 import { DropCounts } from './drop-counts.js';
 import { ActorsError, textOf } from './errors.js';
 import type { TargetObject } from './generated/senders.js';
-import { newTurnRecord } from './generated/turns.js';
-import type { AskOptions } from './contract/messages.js';
 import type { ActorId } from './contract/ref.js';
 import { ActorBlock, MessageSlot, SystemBlock, ThreadBlock } from './layouts.js';
 import { importBehaviour } from './import-behaviour.js';
@@ -22,11 +22,13 @@ import { Mailboxes } from './mailbox.js';
 import { ThreadHeap } from './memory.js';
 import type { SystemMemory } from './memory.js';
 import { Names } from './names.js';
+import { createNewBlocks } from './new-blocks.js';
+import type { NewBlocks } from './new-blocks.js';
 import { Phase, TIMER_MESSAGE } from './phases.js';
 import { compileProgram } from './program.js';
 import type { CompiledMessage, Program, ProgramScope } from './program.js';
 import { createRefCache } from './ref-cache.js';
-import type { RefAt } from './ref-cache.js';
+import type { RefCache } from './ref-cache.js';
 import { ActorRefObject } from './ref-object.js';
 import { References } from './references.js';
 import { idInCluster } from './remote/id.js';
@@ -66,14 +68,15 @@ export class ActorThread implements ProgramScope, RefHome {
   readonly heap: ThreadHeap;
   readonly letters: DeadLetters;
   readonly asks: AskTable<CompiledMessage>;
+  readonly ask: Asking;
   readonly directory: BehaviourDirectory;
   readonly names: Names;
   readonly actorTimers: ActorTimers;
   readonly waits: WaitingTells;
   readonly relations: Relations;
+  readonly newBlocks: NewBlocks;
   readonly dropped: DropCounts;
   readonly references: References;
-  readonly turns = newTurnRecord();
   /** The time of the worker's last look at the clock; 0 = look. */
   coarseMs = 0;
   readonly askTimeoutMs: number;
@@ -88,7 +91,8 @@ export class ActorThread implements ProgramScope, RefHome {
   readonly system: object;
   /** By behaviour index; a hole is a behaviour that this thread has not imported. */
   readonly programs: (Program | undefined)[] = [];
-  readonly refAt: RefAt;
+  readonly refAt: RefCache['refAt'];
+  readonly refIn: RefCache['refIn'];
   private readonly slotBase: number;
   private readonly blocks: number;
   /** Behaviours of the refs in the value being decoded that this thread has not imported. */
@@ -123,13 +127,15 @@ export class ActorThread implements ProgramScope, RefHome {
     );
     this.directory = new BehaviourDirectory(region);
     this.askTimeoutMs = askTimeoutMs;
+    this.ask = createAsking(this);
     this.references = new References(this, parts.checks ?? 'development');
     this.slotBase = region.plan.sections.slots.word;
     this.blocks = region.plan.sections.actors.word;
-    this.refAt = createRefCache(this);
+    ({ refAt: this.refAt, refIn: this.refIn } = createRefCache(this, this.words));
     this.names = new Names(this);
     this.waits = new WaitingTells(this);
     this.relations = new Relations({ ...region, thread: index }, this.mail.notices);
+    this.newBlocks = createNewBlocks(this);
     this.dropped = new DropCounts(memory);
     this.codec = valueCodec(
       (ref) => this.encodeRef(ref),
@@ -249,33 +255,12 @@ export class ActorThread implements ProgramScope, RefHome {
     dropPayload(this, slot);
   }
 
-  ask(
-    low: number,
-    high: number,
-    message: CompiledMessage,
-    payload: unknown,
-    options: unknown,
-  ): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      const timeoutMs = (options as AskOptions | undefined)?.timeoutMs ?? this.askTimeoutMs;
-      const ticket = this.asks.enter(low, message, timeoutMs, resolve, reject);
-      this.words[this.mail.threadBlock + LAST_TICKET] = ticket;
-      let reserved = 0;
-      try {
-        reserved = this.mail.reserve(low);
-        this.words[this.slotBase + reserved * SLOT_WORDS + ASK_THREAD] = 0;
-        const slot = message.open(low, high, payload);
-        const at = this.slotBase + slot * SLOT_WORDS;
-        this.words[at + ASK_THREAD] = this.index;
-        this.words[at + ASK_TICKET] = ticket;
-        this.words[at + REPLY_SLOT] = reserved;
-        this.send(low, slot);
-      } catch (error) {
-        this.asks.withdraw(ticket);
-        if (reserved !== 0) this.mail.release(reserved);
-        throw error;
-      }
-    });
+  sendRequest(low: number, slot: number, ticket: number, replySlot: number): void {
+    const at = this.slotBase + slot * SLOT_WORDS;
+    this.words[at + ASK_THREAD] = this.index;
+    this.words[at + ASK_TICKET] = ticket;
+    this.words[at + REPLY_SLOT] = replySlot;
+    this.send(low, slot);
   }
 
   reply(payloadWord: number, message: CompiledMessage, result: unknown): void {

@@ -45,7 +45,8 @@ const { next: NEXT, previous: PREVIOUS, slot: SLOT } = TimerRecord.plain;
 const HOLDER_BITS = 12;
 const HOLDER_MASK = (1 << HOLDER_BITS) - 1;
 const GENERATION_MASK = (1 << (32 - HOLDER_BITS)) - 1;
-const NONE: readonly number[] = Object.freeze([]);
+/** Not frozen: V8 goes through a frozen array with an iterator object. */
+const NONE: readonly number[] = [];
 const FREE = 0;
 const LINKED = HOLDER_MASK;
 const RECORD_RANGE = 2 ** 18;

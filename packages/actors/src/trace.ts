@@ -3,7 +3,7 @@ import type { HandlerOutcome, TracedActor, TracedMessage } from './contract/trac
 import type { ActorTracer, Tracer, TracerComponents } from './contract/tracing.js';
 import type { ExitReason } from './contract/behaviour.js';
 import { textOf } from './errors.js';
-import { isHeld } from './generated/turns.js';
+import { isHeld } from './generated/dispatch.js';
 
 /** See the file's header. */
 export class Trace {

@@ -1,13 +1,13 @@
 /**
  * A thread that tells a tracer what it does: the same thread with its ways out looked at. Its
- * tellers go through `send`, step by step, instead of the generated short cut.
+ * senders go through `send`, step by step, instead of the generated short cut.
  */
 import { actorId } from './actor-id.js';
 import type { AnyBehaviour, ExitReason } from './contract/behaviour.js';
 import type { SystemEvent } from './contract/system.js';
 import type { ActorTracer, TracedActor, TracedMessage } from './contract/tracing.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
-import { tellTargetOf } from './program.js';
+import { stepwiseSenders, targetsOf } from './program.js';
 import type { CompiledMessage, Program } from './program.js';
 import type { IdWords } from './spawn.js';
 import { ActorThread } from './thread.js';
@@ -67,13 +67,9 @@ export class TracedThread extends ActorThread {
       Object.entries(code.receive).map(([name, handler]) => [name, this.#traced(handler)]),
     );
     const program = super.compile({ ...behaviour, code: { ...code, receive } });
-    const messages = program.messages.map((message) => ({
-      ...message,
-      tell: (low: number, high: number, payload: unknown) =>
-        this.send(low, message.open(low, high, payload)),
-    }));
-    const TellTarget = tellTargetOf(messages, behaviour, this);
-    return { ...program, behaviour, code, messages, TellTarget };
+    const messages = program.messages.map((message) =>
+      ({ ...message, ...stepwiseSenders(this, message.open) }));
+    return { ...program, behaviour, code, messages, ...targetsOf(messages, behaviour, this) };
   }
 
   #traced(handler: Handler): Handler {

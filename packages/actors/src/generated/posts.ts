@@ -23,6 +23,8 @@ export interface Posted {
   readonly payloadBytes: number;
   /** Statements that write the payload of `slot` at word `at`. */
   readonly writes: string;
+  /** Whether it is the request of the ask `ticket`, with `replySlot`. */
+  readonly isAsk?: boolean;
 }
 
 /** Statements that post to actor `low`, `high` of this thread, or else run `otherwise`. */
@@ -68,19 +70,22 @@ const OTHER_ID =
  * Statements that take a slot and write all but `toLow`. Two words at a time where they can: each
  * store has a check of its own.
  */
-function slotOf(mail: Mailboxes, { message, payloadBytes, writes }: Posted): string {
+function slotOf(mail: Mailboxes, { message, payloadBytes, writes, isAsk }: Posted): string {
+  const ask = isAsk === true
+    ? `${pairAt(slot.message)} = ${pairOf(message, mail.thread)};
+      words[header + ${slot.askTicket}] = ticket;
+      words[header + ${slot.replySlot}] = replySlot;`
+    : `${pairAt(slot.message)} = ${pairOf(message, 0)}; ${pairAt(slot.askTicket)} = 0n;`;
   return `${takeSlot(mail)}
     const pairs = header >> 1;
     ${pairAt(slot.next)} = ${pairOf(0, payloadBytes)};
     ${pairAt(TIMESTAMP)} = ${stamped(TIMESTAMP)};
     ${pairAt(slot.idNode)} = ${pairOf(mail.node, mail.thread)};
-    ${stamped(slot.idSequenceLow)} += 1n;
-    ${pairAt(slot.idSequenceLow)} = ${stamped(slot.idSequenceLow)};
+    ${pairAt(slot.idSequenceLow)} = ${stamped(slot.idSequenceLow)} += 1n;
     words[header + ${slot.fromLow}] = stamp[${slot.fromLow - TIMESTAMP}];
     words[header + ${slot.fromHigh}] = stamp[${slot.fromHigh - TIMESTAMP}];
     words[header + ${slot.toHigh}] = high;
-    ${pairAt(slot.message)} = ${pairOf(message, 0)};
-    ${pairAt(slot.askTicket)} = ${pairOf(0, 0)};
+    ${ask}
     const at = header + ${PAYLOAD};
     ${writes}`;
 }

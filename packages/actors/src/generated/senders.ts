@@ -33,6 +33,8 @@ export interface SendScope extends OpenScope {
   readonly mail: Mailboxes;
   /** Queues an opened slot. */
   send(low: number, slot: number): void;
+  /** Queues it as the request of an ask. */
+  sendRequest(low: number, slot: number, ticket: number, replySlot: number): void;
   /** Gives back a slot whose actor has ended, and returns the error for that. */
   takeBack(low: number, slot: number): Error;
 }
@@ -42,6 +44,10 @@ export type Opener = (low: number, high: number, payload: unknown) => number;
 
 /** Sends one message; nothing is taken if a field is wrong. */
 export type Teller = (low: number, high: number, payload: unknown) => void;
+
+/** The same for the request of an ask. */
+export type Requester =
+  (low: number, high: number, payload: unknown, ticket: number, replySlot: number) => void;
 
 /** The object behind `ref.tell` and `ref.ask`: methods by message name. */
 export interface TargetObject {
@@ -97,6 +103,13 @@ function writesOf({ fields }: FieldsLayout): string {
     .join(' ');
 }
 
+/** The statements that open `slot` step by step, and write them there. */
+function openOf(layout: FieldsLayout, message: number): string {
+  return `const slot = scope.open(low, high, ${message}, ${layout.bytes});
+    const at = scope.payloadWord(slot);
+    ${writesOf(layout)}`;
+}
+
 /** The names that `readsOf` uses. */
 function checkNames(
   scope: OpenScope,
@@ -147,9 +160,7 @@ export function fieldsOpener(
     checkNames(scope, layout, owner),
     `return function (low, high, fields) {
       ${readsOf(layout)}
-      const slot = scope.open(low, high, ${message}, ${layout.bytes});
-      const at = scope.payloadWord(slot);
-      ${writesOf(layout)}
+      ${openOf(layout, message)}
       return slot;
     };`,
   );
@@ -171,14 +182,35 @@ export function fieldsTeller(
     `function postLocal(${all}) { ${localPost(mail, posted, `postRemote(${all})`)} }
     function postRemote(${all}) { ${remotePost(mail, posted, `postByStep(${all})`)} }
     function postByStep(${all}) {
-      const slot = scope.open(low, high, ${message}, ${layout.bytes});
-      const at = scope.payloadWord(slot);
-      ${posted.writes}
+      ${openOf(layout, message)}
       scope.send(low, slot);
     }
     return function tell(low, high, fields) {
       ${readsOf(layout)}
       postLocal(${all});
+    };`,
+  );
+}
+
+/** The requester of a message with fields. @param owner names the message in errors */
+export function fieldsRequester(
+  scope: SendScope,
+  layout: FieldsLayout,
+  message: number,
+  owner: string,
+): Requester {
+  const posted = { message, payloadBytes: layout.bytes, writes: writesOf(layout), isAsk: true };
+  const all = ['low, high, ticket, replySlot', ...layout.fields.map((_, n) => `v${n}`)].join(', ');
+  return compileIn(
+    scope,
+    { ...placeNames(scope.mail), ...checkNames(scope, layout, owner) },
+    `function postByStep(${all}) {
+      ${openOf(layout, message)}
+      scope.sendRequest(low, slot, ticket, replySlot);
+    }
+    return function request(low, high, fields, ticket, replySlot) {
+      ${readsOf(layout)}
+      ${localPost(scope.mail, posted, `postByStep(${all})`)}
     };`,
   );
 }

@@ -1,280 +1,157 @@
 /**
- * Turns: the loop that takes an actor's messages and runs its handlers, one function for each
- * behaviour.
+ * Turns: one function for each behaviour on each worker. It runs the turn of an actor, and goes on
+ * with the run queue for as long as that has actors of the same behaviour.
  *
- * TURN-1 (ACTORS-W1): the thread's block names the message in hand before that leaves its list, and
- *   a handled message has no target before its slot is released. So a successor knows what was
- *   handled, what was in hand and what was not.
- * TURN-2: a view is used again and again, unless its handler returned a promise or a generator:
- *   then its activation holds the view, and the next message gets another (ACTORS-O8). A view that
- *   can reply is pointed at slot 0, where nobody asks, before its request's slot is released. So a
- *   late reply is ignored. With development checks every view ends so (VIEW-1), at EXPIRED.
+ * Two things are for V8. `self` and the views are fields of `own`, whose shape no other object has:
+ * such a field is a constant until it is assigned, which is when a handler first keeps one
+ * (TURN-2). And `constants` are read before the loops: what a loop takes from a closure is known
+ * too late for its accesses to be folded.
  */
-import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
+import { ActorBlock, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
+import { Phase } from '../phases.js';
 import { compileIn } from './compile.js';
-import type { GeneratedMemory } from './compile.js';
-import { blockOf, giveSlot, placeNames, slotIn, slotWord } from './places.js';
+import { dispatchNames, dispatchOf, messageNames } from './dispatch.js';
+import type { DispatchedMessage, DispatchScope, HeldHandler } from './dispatch.js';
+import { blockOf, indexIn } from './places.js';
 import { EXPIRED } from './views.js';
 import type { FieldsViewObject } from './views.js';
 
-/** What turns need of their thread. */
-export interface TurnScope extends GeneratedMemory {
-  /** Says whether views expire (VIEW-1). */
-  readonly references: { readonly isChecked: boolean };
-  readonly mail: Mailboxes;
-  readonly turns: TurnRecord;
-  /** By behaviour; undefined where it is not imported. */
-  readonly programs: readonly unknown[];
-  /** Word of a slot's payload. */
-  payloadWord(slot: number): number;
-  readValue(slot: number, isLent: boolean): unknown;
-  /** @throws UnknownBehaviours if the actor's behaviour is not imported on this thread */
-  requireRef(low: number): void;
-  /** Gives back a handled message that is more than a slot. */
-  finish(slot: number): void;
-  /** Gives back a message for an actor that has ended. */
-  discard(slot: number): void;
-  /** Hands a letter that came back to its sender. What the handler throws comes through. */
-  returned(self: unknown, slot: number): void;
-  /** Ends the ask of a handler that has returned without a reply. */
-  endUnanswered(slot: number): void;
+/** What turns need of a program. */
+export interface TurnProgram {
+  readonly dispatched: readonly DispatchedMessage[];
+  /** Of a behaviour with shared state. */
+  readonly StateView: (new () => FieldsViewObject) | undefined;
 }
 
-/** One message as turns see it. */
-export interface DispatchedMessage {
-  readonly View: new () => FieldsViewObject;
-  readonly handler: (self: unknown, message: unknown) => unknown;
-  readonly isValue: boolean;
-  readonly isLent: boolean;
-  readonly isReply: boolean;
-  /** Word offsets of its refs, whose behaviours must be known before the handler runs. */
-  readonly refs: readonly number[];
-}
-
-/** The generator of a handler, asynchronous or not. */
-export interface HandlerGenerator {
-  next(): unknown;
-  return(): unknown;
-}
-
-/** What a handler returned that has not ended yet, and the view of the message that it holds. */
-export interface HeldHandler {
-  readonly result: PromiseLike<unknown> | HandlerGenerator;
-  readonly view: FieldsViewObject;
-}
-
-/** What turns leave to their scheduler. */
-export interface TurnRecord {
-  /** Messages that were handled. Of an own buffer, so that its place is a constant in code. */
+/** What turns leave to their worker, whose `self` of handlers is an `S`. */
+export interface TurnWorker<S> {
+  /** Reductions of a turn (ACTORS-S3). */
+  readonly reductions: number;
+  /** Counts the messages that were handled. Of an own buffer, so that its place is a constant. */
   readonly handled: Int32Array;
-  /** Ids, two words each, of actors whose behaviours were found imported; by their low bits. */
-  readonly known: Int32Array;
-  held: HeldHandler | undefined;
-  /** What `held` left of the turn's reductions. */
-  reductions: number;
+  /** What stands between two turns. Returns the next entry of the run queue, or 0 to stop. */
+  readonly next: () => number;
+  /** The `self` of an isolate-state actor. */
+  instance(block: number): S;
+  /** A `self` that shared-state actors have by turns. */
+  sharedSelf(state: FieldsViewObject): S;
+  /** The handler of the message in hand goes on after its turn, with the reductions left. */
+  hold(index: number, self: S, held: HeldHandler, reductions: number): void;
+  /** The handler has called `self.stop()`. */
+  stop(index: number): void;
 }
 
-const KNOWN_ACTORS = 256;
-
-/** A thread's record of turns. */
-export function newTurnRecord(): TurnRecord {
-  const handled = new Int32Array(new ArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  return { handled, known: new Int32Array(2 * KNOWN_ACTORS), held: undefined, reductions: 0 };
-}
-
-/** The `self` of handlers, as turns see it. */
-export interface TurnSelf {
-  readonly stopRequested: boolean;
-}
-
-/** How a turn ended: with its reductions or messages, held by a handler, or by `self.stop()`. */
-export const Turned = Object.freeze({ done: 0, held: 1, stopped: 2 });
-
-/**
- * Handles the messages of an actor, up to slot `last` (0 = none) and while reductions are left.
- * What a handler throws comes through.
- */
-export interface Turn {
-  (self: TurnSelf, index: number, last: number, reductions: number): number;
+/** See the file's header. */
+export interface Turns {
   /**
-   * With development checks: ends the views of a turn whose handler threw. (A handler called within
-   * a `try` took 12 ns more.)
+   * Begins with an actor that is ready for a turn. Returns the first result of `next` that it does
+   * not run. What a handler throws comes through: within a `try` its call took 12 ns more.
    */
-  readonly expire?: (self: unknown) => void;
+  readonly run: (index: number) => number;
+  /** Ends `self` and the views of a turn that threw (VIEW-1). */
+  readonly abort: () => void;
 }
 
-const PAYLOAD = MessageSlot.offset.inline / 4;
-const KIND_MASK = 0xffff;
-const REDUCTION_SHIFT = 10;
-const slot = MessageSlot.plain;
-const { mailboxHead, mailboxTail, localDebt, heapWord, behaviour } = ActorBlock.plain;
-const { idLow, idHigh } = ActorBlock.word;
-/** What a payload costs (ACTORS-S3). Fields are too few bytes to cost anything. */
-const CHARGE = `reductions -= words[at + ${slot.payloadBytes}] >> ${REDUCTION_SHIFT};`;
+const { plain, word } = ActorBlock;
+const thread = ThreadBlock.word;
 
-/**
- * The turn of a behaviour with these messages. If its state is shared, the turn points the state's
- * view at the actor's.
- */
-export function turnFunction(
-  scope: TurnScope,
-  messages: readonly DispatchedMessage[],
-  isShared: boolean,
-): Turn {
-  const { mail, programs, turns, references: { isChecked } } = scope;
-  const names: Record<string, unknown> = {
-    ...placeNames(mail), scope, programs, turns, isHeld, handled: turns.handled, known: turns.known,
-  };
-  for (const [n, message] of messages.entries()) {
-    names[`View${n}`] = message.View;
-    names[`handler${n}`] = message.handler;
-  }
-  const cases = messages.map(caseOf(scope));
-  const ends = expiry(scope, isShared);
-  const leave = (turned: number): string =>
-    ends === '' ? `return ${turned};` : `{ ${ends} return ${turned}; }`;
+/** The turns of the behaviour with this index. */
+export function compileTurns<S>(
+  scope: DispatchScope,
+  worker: TurnWorker<S>,
+  behaviour: number,
+  { dispatched, StateView }: TurnProgram,
+): Turns {
+  const { words, mail, references: { isChecked } } = scope;
+  const self = StateView === undefined ? ISOLATE_SELF : sharedSelf(isChecked);
+  const views = (statement: (n: number) => string): string =>
+    dispatched.map((_, n) => statement(n)).join(' ');
+  const held = `${self.renew} worker.hold(index, self, { result, view }, reductions); break turn;`;
+  const stopped = `self.stopRequested = false; ${self.leave} worker.stop(index); break turn;`;
+  const own: object = Object.create({});
+  const constants = { words, own, worker, handled: worker.handled, ...dispatchNames(scope) };
   return compileIn(
     scope,
-    names,
-    `${messages.map((_, n) => `var view${n} = new View${n}();`).join(' ')}
-    ${isChecked ? 'const turn =' : 'return'} function (self, index, last, reductions) {
-      const block = ${blockOf(mail, 'index')};
-      ${isShared ? `self.state.at = words[block + ${heapWord}];` : ''}
-      const low = words[block + ${idLow}];
-      const high = words[block + ${idHigh}];
-      last |= 0;
-      reductions |= 0;
-      let slot = 0;
-      while (slot !== last && reductions > 0) {
-        slot = ${slotIn(mail, `words[block + ${mailboxHead}]`)};
-        const at = ${slotWord(mail, 'slot')};
-        words[${mail.threadBlock + ThreadBlock.word.inHand}] = slot;
-        ${takeOf(mail)}
-        if (words[at + ${slot.toLow}] !== low || words[at + ${slot.toHigh}] !== high) {
-          scope.discard(slot);
-          continue;
+    { constants, own, worker, StateView, ...messageNames(dispatched) },
+    `${self.renew} ${views((n) => `own.view${n} = new View${n}();`)}
+    function runTurns(first) {
+      const { ${Object.keys(constants).join(', ')} } = constants;
+      let index = ${indexIn(mail, 'first')};
+      do {
+        const block = ${blockOf(mail, 'index')};
+        ${beginOf(mail)}
+        ${self.enter}
+        turn: {
+          ${dispatchOf(scope, dispatched, { held, stopped })}
+          ${self.leave}
+          ${REQUEUE}
         }
-        handled[0] += 1;
-        const header = words[at + ${slot.message}];
-        reductions -= 1;
-        switch (header & ${KIND_MASK}) {
-          ${cases.join('\n')}
-          default: ${CHARGE} scope.returned(self, slot);
-        }
-        if (header > ${KIND_MASK}) scope.finish(slot);
-        else {
-          words[at + ${slot.toLow}] = 0;
-          ${giveSlot(mail)}
-        }
-        if (self.stopRequested === true) ${leave(Turned.stopped)}
-      }
-      ${leave(Turned.done)}
-    };
-    ${isChecked ? expireOf(messages, ends) : ''}`,
+        ${endOf(mail)}
+        index = ${indexIn(mail, 'worker.next()')};
+      } while (${isReady(mail, behaviour)});
+      return index;
+    }
+    function abort() {
+      ${self.abort} ${isChecked ? views((n) => `own.view${n}.at = ${EXPIRED};`) : ''}
+    }
+    return { run: runTurns, abort };`,
   );
 }
 
-/** The statements that take the first message off the list (Mailboxes.take). */
-function takeOf(mail: Mailboxes): string {
-  return `const next = words[at + ${slot.next}];
-    words[block + ${mailboxHead}] = next;
-    if (next === 0) words[block + ${mailboxTail}] = 0;
-    const debt = words[block + ${localDebt}] - 1;
-    words[block + ${localDebt}] = debt;
-    if (debt < ${0 - mail.batch}) mail.returnCredits(block);`;
+/** Statements for the `self` of a turn. */
+interface SelfStatements {
+  /** Makes the one for the turns to come. */
+  readonly renew: string;
+  /** Declares `self` for the actor `low`, `high` at `block`. */
+  readonly enter: string;
+  readonly leave: string;
+  readonly abort: string;
 }
 
-/** The statements that end `self` and the view of its shared state (VIEW-1). */
-function expiry({ references }: TurnScope, isShared: boolean): string {
-  return references.isChecked && isShared ? `self.state.at = ${EXPIRED}; self.low = 0;` : '';
-}
+const ISOLATE_SELF: SelfStatements =
+  { renew: '', enter: 'const self = worker.instance(block);', leave: '', abort: '' };
 
-function expireOf(messages: readonly DispatchedMessage[], ends: string): string {
-  const views = messages.map((_, n) => `view${n}.at = ${EXPIRED};`).join(' ');
-  return `turn.expire = function (self) { ${views} ${ends} };
-    return turn;`;
-}
-
-function caseOf(scope: TurnScope): (message: DispatchedMessage, n: number) => string {
-  const { isChecked } = scope.references;
-  const nowhere = isChecked ? EXPIRED : scope.payloadWord(0);
-  return ({ refs, isValue, isLent, isReply }, n) => {
-    const leaves = isReply || isChecked;
-    return `case ${n}: {
-    const view = view${n};
-    view.at = at + ${PAYLOAD};
-    ${refs.map((offset) => requireOf(scope.mail, PAYLOAD + offset)).join(' ')}
-    ${isValue ? `${CHARGE} view.value = scope.readValue(slot, ${isLent});` : ''}
-    ${isReply ? replyCall(n, nowhere) : `const result = handler${n}(self, view);`}
-    if (result !== undefined && isHeld(result)) {
-      view${n} = new View${n}();
-      turns.held = { result, view };
-      turns.reductions = reductions;
-      return ${Turned.held};
-    }
-    ${isReply ? closeCall(n) : ''}
-    ${leaves ? `view.at = ${nowhere};` : ''}
-    break;
-  }`;
+function sharedSelf(isChecked: boolean): SelfStatements {
+  const leave = isChecked ? `own.state.at = ${EXPIRED}; own.self.low = 0;` : '';
+  return {
+    renew: 'own.state = new StateView(); own.self = worker.sharedSelf(own.state);',
+    enter: `const self = own.self;
+      self.low = low;
+      self.high = high;
+      own.state.at = words[block + ${plain.heapWord}];`,
+    leave,
+    abort: `own.self.stopRequested = false; ${leave}`,
   };
 }
 
+/** Marks the turn for the watchdog and for a successor, and takes in the mail of other threads. */
+function beginOf({ threadBlock }: Mailboxes): string {
+  return `const low = words[block + ${word.idLow}];
+    const high = words[block + ${word.idHigh}];
+    words[${threadBlock + thread.inHand}] = 0;
+    words[${threadBlock + thread.turnActor}] = index;
+    words[${threadBlock + thread.turnSequence}] += 1;
+    mail.stamp.setFrom(low, high);
+    if (words[block + ${word.remoteStack}] !== 0) mail.refill(block);`;
+}
+
+/** What came to the remote stack during the turn is announced (NOTICE-1). */
+const REQUEUE = `if (words[block + ${plain.localDebt}] < 0) mail.returnCredits(block);
+  if (words[block + ${plain.mailboxHead}] !== 0) mail.schedule(index, block);
+  else words[block + ${plain.scheduled}] = 0;`;
+
 /**
- * Looks first whether the behaviour of the ref at a word of the slot is imported. Once for an
- * actor: that is in its block, on the line which its owner writes with every message.
+ * With a call: V8 ends a worker that was told to end at calls and loops. So a turn that was too
+ * long, in native code to its end, does not count as ended (ACTORS-W3).
  */
-function requireOf(mail: Mailboxes, word: number): string {
-  return `{
-    const refLow = words[at + ${word}];
-    const refHigh = words[at + ${word + 1}];
-    const entry = 2 * (refLow & ${KNOWN_ACTORS - 1});
-    if (known[entry] !== refLow || known[entry + 1] !== refHigh) {
-      if (programs[words[${blockOf(mail, 'refLow')} + ${behaviour}]] === undefined)
-        scope.requireRef(refLow);
-      known[entry] = refLow;
-      known[entry + 1] = refHigh;
-    }
-  }`;
+function endOf({ threadBlock }: Mailboxes): string {
+  return `mail.stamp.setFrom(0, 0); words[${threadBlock + thread.turnSequence}] += 1;`;
 }
 
-/** Who ends without a reply may still hold the view: the next request gets another. */
-function closeCall(n: number): string {
-  return `if (words[at + ${slot.askThread}] !== 0) {
-    scope.endUnanswered(slot);
-    view${n} = new View${n}();
-  }`;
-}
-
-function replyCall(n: number, nowhere: number): string {
-  return `let result;
-    try { result = handler${n}(self, view); }
-    catch (error) { view.at = ${nowhere}; view${n} = new View${n}(); throw error; }`;
-}
-
-/** True for what a handler returned that has not ended yet. */
-export function isHeld(result: unknown): boolean {
-  return isThenable(result) || isGenerator(result);
-}
-
-/** True for generators of either kind and what behaves like them. */
-function isGenerator(candidate: unknown): candidate is HandlerGenerator {
-  return (
-    typeof candidate === 'object' &&
-    candidate !== null &&
-    'next' in candidate &&
-    typeof candidate.next === 'function' &&
-    'return' in candidate &&
-    typeof candidate.return === 'function'
-  );
-}
-
-/** True for promises and what behaves like them. */
-export function isThenable(candidate: unknown): candidate is PromiseLike<unknown> {
-  return (
-    typeof candidate === 'object' &&
-    candidate !== null &&
-    'then' in candidate &&
-    typeof candidate.then === 'function'
-  );
+/** Whether actor `index` has the behaviour and a usual turn here. Block 0 is nobody's. */
+function isReady(mail: Mailboxes, behaviour: number): string {
+  const of = (field: number): string => `words[${blockOf(mail, 'index')} + ${field}]`;
+  return `${of(word.owner)} === ${mail.thread} && ${of(plain.behaviour)} === ${behaviour} &&
+    ${of(word.phase)} === ${Phase.running} && (${of(plain.epoch)} | ${of(plain.activation)}) === 0`;
 }

@@ -181,8 +181,8 @@ describe('ACTORS-O8, VIEW-1: with development checks, the default', () => {
 
 test('without checks a view shows what is there, and its code does not look', async () => {
   const system = systemOf('off');
-  const { StateView, views } = system.main.programs[system.main.programFor(Keeper)] as Program;
-  for (const View of [StateView, views[0]])
+  const program = system.main.programs[system.main.programFor(Keeper)] as Program;
+  for (const View of [program.StateView, program.dispatched[0].View])
     expect(String(View)).not.toMatch(/expired|if/);
   const keeper = system.spawn(0, Keeper, { n: 1, share: 2 });
   keeper.tell.keep(MESSAGE);

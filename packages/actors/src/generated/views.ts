@@ -11,7 +11,7 @@
 import { ActorsError } from '../errors.js';
 import { checkedGpuRef, readGpuRef, writeGpuRef } from '../gpu-refs.js';
 import type { FieldsLayout, PlacedField } from '../message-layout.js';
-import type { RefAt } from '../ref-cache.js';
+import type { RefCache } from '../ref-cache.js';
 import { compileIn } from './compile.js';
 import type { GeneratedMemory } from './compile.js';
 
@@ -21,7 +21,7 @@ export interface ViewScope extends GeneratedMemory {
   readonly system: object;
   /** Says whether views expire (VIEW-1). */
   readonly references: { readonly isChecked: boolean };
-  readonly refAt: RefAt;
+  readonly refIn: RefCache['refIn'];
 }
 
 /** A view: `at` is the word where the fields start. */
@@ -109,11 +109,10 @@ export function viewClass(
   return compileIn(
     scope,
     {
-      scope, refAt: scope.refAt, unset: UNSET, unsetGpuRef: UNSET_GPU_REF, refuse, ...GPU_REF_NAMES,
+      scope, refIn: scope.refIn, unset: UNSET, unsetGpuRef: UNSET_GPU_REF, refuse, ...GPU_REF_NAMES,
       ...(isChecked ? refusals(layout) : {}), ...names,
     },
-    `function refIn(word) { return refAt(words[word], words[word + 1]); }
-    return class {
+    `return class {
       constructor() { this.at = 0; }
       ${accessors.join('\n')} ${methods}
     };`,

@@ -9,7 +9,8 @@
  */
 import { indexOfId } from '../actor-id.js';
 import { exitEvent } from '../exit-event.js';
-import { FinalEnd, freeArgs } from '../final-end.js';
+import { createFinalEnd, freeArgs } from '../final-end.js';
+import type { FinalEnd } from '../final-end.js';
 import { ActorBlock, StandInHeap } from '../layouts.js';
 import { Phase, reasonNumber } from '../phases.js';
 import { placeStandIn } from '../spawn.js';
@@ -30,7 +31,7 @@ export class StandIns {
 
   constructor(thread: ActorThread) {
     this.#thread = thread;
-    this.#finalEnd = new FinalEnd(thread);
+    this.#finalEnd = createFinalEnd(thread);
   }
 
   at(index: number): StandIn | undefined {
@@ -164,6 +165,6 @@ export class StandIns {
     this.#forget(standIn);
     this.#thread.dropped.clear(index);
     const error = text === '' ? undefined : new Error(text);
-    this.#finalEnd.end(index, reason, error, exitEvent(reason, true, incarnation));
+    this.#finalEnd(index, reason, error, exitEvent(reason, true, incarnation));
   }
 }

@@ -34,11 +34,11 @@ export class SteppedWorker implements SteppedEnd {
   /** Handles at most one message; how many. */
   stepMessage(): number {
     const { scheduler } = this;
-    scheduler.reductions = 1;
+    scheduler.turns.reductions = 1;
     try {
       return scheduler.step(1);
     } finally {
-      scheduler.reductions = INITIAL_REDUCTIONS;
+      scheduler.turns.reductions = INITIAL_REDUCTIONS;
     }
   }
 }

@@ -46,7 +46,7 @@ export class Activations {
   }
 
   of(index: number): Activation | undefined {
-    return this.byActor.get(index);
+    return this.byActor.size === 0 ? undefined : this.byActor.get(index);
   }
 
   /** Holds an actor until `drop`. */

@@ -12,8 +12,8 @@
  *   `finally` that yields is left there. After `killed` it takes no further step.
  */
 import { ActorsError, textOf } from '../errors.js';
-import { isThenable } from '../generated/turns.js';
-import type { HandlerGenerator } from '../generated/turns.js';
+import { isThenable } from '../generated/dispatch.js';
+import type { HandlerGenerator } from '../generated/dispatch.js';
 
 /** Told what becomes of a handler. */
 export interface StepListener {

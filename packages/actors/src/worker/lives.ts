@@ -18,11 +18,12 @@ import type { ExitReason } from '../contract/behaviour.js';
 import { ActorsError, textOf } from '../errors.js';
 import { exitEvent } from '../exit-event.js';
 import type { ExitListener } from '../exit-event.js';
-import { isThenable } from '../generated/turns.js';
-import type { HeldHandler } from '../generated/turns.js';
+import { isThenable } from '../generated/dispatch.js';
+import type { HeldHandler } from '../generated/dispatch.js';
 import type { FieldsViewObject } from '../generated/views.js';
 import { indexOfId } from '../actor-id.js';
-import { failureText, FinalEnd } from '../final-end.js';
+import { createFinalEnd, failureText, freeDetail } from '../final-end.js';
+import type { FinalEnd } from '../final-end.js';
 import { ActorBlock } from '../layouts.js';
 import { exitOf, EXITS, Phase, reasonNumber, reasonOf, Report, Signal } from '../phases.js';
 import { endUnanswered, refuseRequest } from '../reply.js';
@@ -70,7 +71,7 @@ export class Lives {
     this.thread = home.thread;
     this.words = home.thread.words;
     this.blocks = home.thread.mail.blocks;
-    this.finalEnd = new FinalEnd(home.thread);
+    this.finalEnd = createFinalEnd(home.thread);
     this.onExit = onExit;
     this.instances = new Instances(home.thread.words);
     this.activations = new Activations(home.thread);
@@ -122,7 +123,7 @@ export class Lives {
       return;
     const phase = Atomics.load(this.words, block + PHASE);
     if ((bits & Signal.end) !== 0 && phase === Phase.down)
-      this.finalEnd.end(index, this.lastReason(block), undefined);
+      this.finalEnd(index, this.lastReason(block), undefined);
     else if ((bits & Signal.start) === 0) return;
     else if (!exits && (phase === Phase.starting || phase === Phase.down)) {
       // A successor of the worker may have started it already.
@@ -227,7 +228,7 @@ export class Lives {
   /** Ends an actor for good whose thread died in the midst of that. */
   endAgain(index: number): void {
     const block = this.blockOf(index);
-    this.finalEnd.end(index, this.lastReason(block), undefined);
+    this.finalEnd(index, this.lastReason(block), undefined);
   }
 
   /** Nothing of the actor runs any more: its supervisor decides, or its block is free. */
@@ -244,7 +245,7 @@ export class Lives {
     const isSupervised = words[block + RESTART_TYPE] !== 0;
     this.onExit(words[block + ID_LOW], reason, text, isSupervised);
     if (!isSupervised) {
-      this.finalEnd.end(index, reason, error, this.exitOf(block, reason));
+      this.finalEnd(index, reason, error, this.exitOf(block, reason));
       return;
     }
     const exit = this.exitOf(block, reason);
@@ -341,7 +342,7 @@ export class Lives {
   }
 
   private storeDetail(block: number, text: string): void {
-    this.finalEnd.freeDetail(block);
+    freeDetail(this.thread, block);
     if (text === '') return;
     try {
       const encoded = new TextEncoder().encode(text).slice(0, DETAIL_BYTES_MAX);

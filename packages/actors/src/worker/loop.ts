@@ -33,6 +33,9 @@ export class WorkerLoop {
   private readonly sleeper: Sleeper;
   private readonly spin: SpinPolicy;
   private running = true;
+  /** Messages since libuv had its turn, and when it has the next at the latest. */
+  private sinceYield = 0;
+  private yieldDueMs = 0;
 
   constructor(thread: ActorThread, scheduler: Scheduler, spin: SpinPolicy) {
     this.thread = thread;
@@ -46,43 +49,22 @@ export class WorkerLoop {
     const { words, mail } = this.thread;
     const { clock, lives } = this.scheduler;
     const sequence = mail.threadBlock + SEQUENCE;
-    let sinceYield = 0;
-    let yieldedMs = clock.look();
+    this.yielded(clock.look());
     while (this.running) {
       // A pass, for the watchdog: this worker is not stuck (WATCHDOG-1).
       words[sequence] += 2;
-      const handled = this.scheduler.step(STEP_MESSAGES, yieldedMs + YIELD_MS);
-      sinceYield += handled;
+      const handled = this.scheduler.step(STEP_MESSAGES, this.yieldDueMs);
+      this.sinceYield += handled;
       const nowMs = clock.pass();
       this.scheduler.stealing.share(nowMs);
       if (handled === 0 && this.scheduler.idle) {
         // What the replies of this step settled goes on first, however many awaits deep.
         await (lives.isAwaiting ? tick() : Promise.resolve());
-        if (!this.scheduler.idle) continue;
-        const idleMs = clock.look();
-        this.scheduler.stealing.ask(idleMs);
-        if (idleMs - yieldedMs < YIELD_MS && this.spinsToWork(idleMs)) continue;
-        // It may have been too soon before, and who sleeps unasked is woken only in a millisecond.
-        this.scheduler.stealing.ask(clock.look());
-        clock.leave();
-        if (this.spin.poller !== undefined) {
-          // Nothing of this thread runs while it polls, so its promises go on to their end first.
-          const isLibuvDue = idleMs + POLL_MS - yieldedMs >= YIELD_MS;
-          if (isLibuvDue) [sinceYield, yieldedMs] = [0, idleMs];
-          await (isLibuvDue ? immediate() : tick());
-          if (!this.scheduler.idle || this.pollsToWork(this.spin.poller)) {
-            clock.look();
-            continue;
-          }
-        }
-        await this.rest();
-        sinceYield = 0;
-        yieldedMs = clock.look();
-      } else if (sinceYield >= YIELD_MESSAGES || nowMs - yieldedMs >= YIELD_MS) {
+        if (this.scheduler.idle && !this.spinsToWork()) await this.wait();
+      } else if (this.sinceYield >= YIELD_MESSAGES || nowMs >= this.yieldDueMs) {
         clock.leave();
         await immediate();
-        sinceYield = 0;
-        yieldedMs = clock.look();
+        this.yielded(clock.look());
       } else {
         // Handlers that wait for a reply of this thread go on here; a microtask costs 41 ns.
         await Promise.resolve();
@@ -99,9 +81,16 @@ export class WorkerLoop {
     this.thread.mail.notices.wake(this.thread.index);
   }
 
-  /** Looks for work of other threads for a short while. True if some has come. */
-  private spinsToWork(nowMs: number): boolean {
-    if (!this.spin.mayIdleSpin()) return false;
+  private yielded(nowMs: number): void {
+    this.sinceYield = 0;
+    this.yieldDueMs = nowMs + YIELD_MS;
+  }
+
+  /** Asks for actors, and looks for work of other threads for a while. True if some has come. */
+  private spinsToWork(): boolean {
+    const nowMs = this.scheduler.clock.look();
+    this.scheduler.stealing.ask(nowMs);
+    if (nowMs >= this.yieldDueMs || !this.spin.mayIdleSpin()) return false;
     const untilMs = nowMs + SPIN_MS;
     do {
       if (this.sleeper.glance(LOOKS)) return true;
@@ -109,7 +98,28 @@ export class WorkerLoop {
     return false;
   }
 
-  /** The same for longer, while other threads may have the CPU. */
+  /** Polls, if it may, and then sleeps, until there is work. */
+  private async wait(): Promise<void> {
+    const { clock, stealing } = this.scheduler;
+    const nowMs = clock.look();
+    // It may have been too soon before, and who sleeps unasked is woken only in a millisecond.
+    stealing.ask(nowMs);
+    clock.leave();
+    if (this.spin.poller !== undefined) {
+      // Nothing of this thread runs while it polls, so its promises go on to their end first.
+      const isLibuvDue = nowMs + POLL_MS >= this.yieldDueMs;
+      if (isLibuvDue) this.yielded(nowMs);
+      await (isLibuvDue ? immediate() : tick());
+      if (!this.scheduler.idle || this.pollsToWork(this.spin.poller)) {
+        clock.look();
+        return;
+      }
+    }
+    await this.rest();
+    this.yielded(clock.look());
+  }
+
+  /** Like spinning, but for longer, and other threads may have the CPU meanwhile. */
   private pollsToWork(poller: Poller): boolean {
     this.sleeper.trim();
     while (!this.sleeper.hasWork && !this.thread.waits.isCalled) if (!poller.wait()) return false;

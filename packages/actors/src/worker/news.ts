@@ -12,7 +12,7 @@
 import type { ExitReason } from '../contract/behaviour.js';
 import type { DownEvent, ExitNews } from '../contract/relations.js';
 import { ActorsError } from '../errors.js';
-import { isThenable } from '../generated/turns.js';
+import { isThenable } from '../generated/dispatch.js';
 import { EXPIRED } from '../generated/views.js';
 import type { FieldsViewObject } from '../generated/views.js';
 import { ActorBlock } from '../layouts.js';

@@ -23,6 +23,16 @@ describe('the clock of a loop', () => {
     expect(seen.readings).toBeLessThan(1_000 / 16 + 10);
   });
 
+  it('ACTORS-T3: is looked at every 64 passes while those take microseconds in all', () => {
+    const { seen, clock } = paced(0.004);
+    clock.look();
+    for (let pass = 0; pass < 127; pass++) clock.pass();
+    expect(clock.untilLook).toBe(64);
+    seen.passMs = 0.01;
+    clock.pass(64);
+    expect(clock.untilLook).toBe(16);
+  });
+
   it('PACE-1: is looked at after every pass once passes are long', () => {
     const { seen, clock } = paced(0.01);
     clock.look();

@@ -9,6 +9,8 @@ import type { Stamp } from '../stamp.js';
 
 const LOOK_MS = 0.2;
 const PASSES_PER_LOOK_MAX = 16;
+/** Looks that follow each other this closely are up to a tenth of the time: there are fewer. */
+const DENSE = { withinMs: 0.008, passesMax: 64 } as const;
 const MICROSECONDS = 1_000;
 
 /** What of a thread the clock reads and sets. */
@@ -36,8 +38,9 @@ export class PacedClock {
     if (this.untilLook > 0) return this.lookedMs;
     const beforeMs = this.lookedMs;
     const nowMs = this.look();
-    if (nowMs - beforeMs > LOOK_MS) this.passesPerLook = 1;
-    else this.passesPerLook = Math.min(PASSES_PER_LOOK_MAX, this.passesPerLook * 2);
+    const tookMs = nowMs - beforeMs;
+    const most = tookMs < DENSE.withinMs ? DENSE.passesMax : PASSES_PER_LOOK_MAX;
+    this.passesPerLook = tookMs > LOOK_MS ? 1 : Math.min(most, this.passesPerLook * 2);
     this.untilLook = this.passesPerLook;
     return nowMs;
   }

@@ -4,7 +4,7 @@
  */
 import type { ExitReason } from '../contract/behaviour.js';
 import { freeArgs } from '../final-end.js';
-import { isThenable } from '../generated/turns.js';
+import { isThenable } from '../generated/dispatch.js';
 import { ActorBlock } from '../layouts.js';
 import { Phase, Report } from '../phases.js';
 import type { Program } from '../program.js';

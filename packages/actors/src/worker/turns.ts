@@ -1,116 +1,149 @@
 /**
- * The turns of a worker: everything that is the same for all behaviours. What is rare is left to
- * the scheduler.
+ * The turns of a worker: takes actors from the run queue to the turns of their behaviours
+ * (generated/turns.ts), and does for those what is rare.
  *
- * A closure, made once for each worker: V8 takes what it encloses, the shared memory first, for
- * constants of its code. Imported names are no constants to it, so the few words of other files
- * are read once, up here.
+ * `run` and `next` are closures: V8 takes what they enclose, the shared memory first, for constants
+ * of their code. Imported names are no constants to it, so those are read once, up here.
  */
-import { Turned } from '../generated/turns.js';
+import type { HeldHandler } from '../generated/dispatch.js';
+import { compileTurns } from '../generated/turns.js';
+import type { Turns, TurnWorker } from '../generated/turns.js';
+import type { FieldsViewObject } from '../generated/views.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
+import { INITIAL_REDUCTIONS } from '../limits.js';
 import { Phase } from '../phases.js';
-import type { Program } from '../program.js';
-import type { ActorThread } from '../thread.js';
-import type { ActorSelf } from './self.js';
+import { UnknownBehaviours } from '../unknown-behaviours.js';
+import { isFenced } from './fence.js';
+import type { Lives } from './lives.js';
+import { ActorSelf } from './self.js';
+import type { WorkerHome } from './self.js';
+import type { Stealing } from './stealing.js';
+import { asTurn } from './turn-mark.js';
 
 const { running: RUNNING } = Phase;
-const { done: DONE, stopped: STOPPED } = Turned;
 const BLOCK_WORDS = ActorBlock.size / 4;
 const INDEX_MASK = 2 ** 20 - 1;
-const { owner: OWNER, phase: PHASE, remoteStack: REMOTE_STACK } = ActorBlock.word;
-const { idLow: ID_LOW, idHigh: ID_HIGH } = ActorBlock.word;
-const {
-  activation: ACTIVATION, behaviour: BEHAVIOUR, epoch: EPOCH, scheduled: SCHEDULED,
-} = ActorBlock.plain;
-const { mailboxHead: HEAD, mailboxTail: TAIL, localDebt: LOCAL_DEBT } = ActorBlock.plain;
-const {
-  inHand: IN_HAND, stealRequest: STEAL_REQUEST, turnActor: TURN_ACTOR, turnSequence: TURN_SEQUENCE,
-} = ThreadBlock.word;
+const { idLow: ID_LOW, idHigh: ID_HIGH, owner: OWNER, phase: PHASE } = ActorBlock.word;
+const { activation: ACTIVATION, behaviour: BEHAVIOUR, epoch: EPOCH } = ActorBlock.plain;
+const { inHand, stealRequest, turnActor, turnSequence } = ThreadBlock.word;
 
-/** Where a turn goes that is not the usual one, and what stands between turns. */
-export interface TurnOwner {
-  /** Reductions of a turn (ACTORS-S3). */
-  readonly reductions: number;
+/** See the file's header. */
+export class WorkerTurns implements TurnWorker<ActorSelf> {
+  reductions = INITIAL_REDUCTIONS;
+  /** Resumed handlers count too. */
+  readonly handled: Int32Array = new Int32Array(new ArrayBuffer(4));
+  readonly next: () => number;
+  /**
+   * Runs at most `count` turns, while actors are runnable and fewer than `budget` messages are
+   * handled. Returns how many. Stale entries of the queue do nothing (SCHEDULER-1).
+   */
+  readonly run: (count: number, budget: number) => number;
+  private readonly home: WorkerHome;
+  private readonly lives: Lives;
+  /** By behaviour, from its first turn on this worker. */
+  private readonly compiled: (Turns | undefined)[] = [];
+
+  constructor(home: WorkerHome, lives: Lives, stealing: Stealing) {
+    this.home = home;
+    this.lives = lives;
+    const { words, index: me, mail: { blocks, runQueue, threadBlock } } = home.thread;
+    const { compiled, handled } = this;
+    const request = threadBlock + stealRequest;
+    const limits = { turns: 0, budget: 0 };
+    this.next = () => {
+      if (words[request] !== 0) stealing.answer();
+      return --limits.turns > 0 && handled[0] < limits.budget ? runQueue.pop() : 0;
+    };
+    this.run = (count, budget) => {
+      limits.turns = count;
+      limits.budget = budget;
+      for (let index = handled[0] < budget ? runQueue.pop() : 0; index !== 0;) {
+        const block = blocks + (index & INDEX_MASK) * BLOCK_WORDS;
+        let turns: Turns | undefined;
+        // Plain loads: of its own actors only this thread changes these words (MAILBOX-4).
+        if (words[block + OWNER] === me && words[block + PHASE] === RUNNING) {
+          const isUsual = (words[block + EPOCH] | words[block + ACTIVATION]) === 0;
+          if (isUsual || !this.preempts(index, block))
+            turns = compiled[words[block + BEHAVIOUR]] ?? this.compile(index, block);
+        }
+        if (turns !== undefined) {
+          try {
+            index = turns.run(index);
+            continue;
+          } catch (error) {
+            this.failed(turns, error);
+          }
+        }
+        index = this.next();
+      }
+      return count - limits.turns;
+    };
+  }
+
+  instance(block: number): ActorSelf {
+    return this.lives.instance(block);
+  }
+
+  sharedSelf(state: FieldsViewObject): ActorSelf {
+    return new ActorSelf(this.home, 0, 0, state);
+  }
+
+  hold(index: number, self: ActorSelf, held: HeldHandler, reductions: number): void {
+    const { words, mail } = this.home.thread;
+    this.lives.activate(index, words[mail.threadBlock + inHand], self, held, reductions);
+  }
+
+  stop(index: number): void {
+    this.lives.end(index, 'normal');
+  }
+
+  /** Undefined if the actor has to wait until its behaviour is imported. */
+  private compile(index: number, block: number): Turns | undefined {
+    const { thread } = this.home;
+    const behaviour = thread.words[block + BEHAVIOUR];
+    const program = thread.programs[behaviour];
+    if (program === undefined) this.lives.starts.park(index, [behaviour]);
+    else this.compiled[behaviour] = compileTurns(thread, this, behaviour, program);
+    return this.compiled[behaviour];
+  }
+
   /** True if a lease or an activation has taken the place of the turn. */
-  preempts(index: number, block: number): boolean;
-  /** Lets the actor wait until its behaviour is imported. */
-  park(index: number, behaviour: number): void;
-  /** The `self` of an isolate-state actor. */
-  instance(block: number): ActorSelf;
-  /** The `self` that a behaviour's shared-state actors have by turns, from now on. */
-  selfOf(program: Program, behaviour: number): ActorSelf;
-  /** The turn ended with `Turned.held` or `Turned.stopped`. */
-  left(turned: number, program: Program, self: ActorSelf, index: number): void;
-  /** Hands actors to the worker that has asked for some. */
-  answerThief(): void;
-  /** A handler threw. */
-  failed(error: unknown, self: ActorSelf, index: number): void;
-}
+  private preempts(index: number, block: number): boolean {
+    const { thread } = this.home;
+    if (thread.words[block + EPOCH] !== 0 && isFenced(thread, block))
+      this.lives.end(index, 'killed');
+    else if (thread.words[block + ACTIVATION] !== 0) this.resume(index, block);
+    else return false;
+    return true;
+  }
 
-/**
- * Runs at most `count` turns, while actors are runnable and fewer than `budget` messages are
- * handled. Returns how many. Stale entries of the queue do nothing (SCHEDULER-1).
- */
-export type RunTurns = (count: number, budget: number) => number;
+  /** Lets a generator handler go on (STEPS-1). */
+  private resume(index: number, block: number): void {
+    const steps = this.lives.stepsOf(index);
+    if (steps === undefined) return;
+    const { thread } = this.home;
+    this.handled[0] += 1;
+    thread.mail.stamp.setFrom(thread.words[block + ID_LOW], thread.words[block + ID_HIGH]);
+    asTurn(thread, index, () => steps.run(this.reductions));
+    thread.mail.stamp.setFrom(0, 0);
+  }
 
-/** One function with the loop in it: a call for each turn would be a tenth of a short one. */
-export function createTurns(
-  thread: ActorThread,
-  selves: readonly (ActorSelf | undefined)[],
-  scheduler: TurnOwner,
-): RunTurns {
-  const { words, mail, programs, index: me } = thread;
-  const { blocks, runQueue, threadBlock } = mail;
-  const { handled } = thread.turns;
-
-  return function runTurns(count, budget) {
-    for (let ran = 0; ; ran++) {
-      if (words[threadBlock + STEAL_REQUEST] !== 0 && ran > 0) scheduler.answerThief();
-      if (ran >= count || handled[0] >= budget) return ran;
-      const index = runQueue.pop() & INDEX_MASK;
-      if (index === 0) return ran;
-      const block = blocks + index * BLOCK_WORDS;
-      // Plain loads: of its own actors only this thread changes these words (MAILBOX-4).
-      if (words[block + OWNER] !== me || words[block + PHASE] !== RUNNING) continue;
-      const isUsual = (words[block + EPOCH] | words[block + ACTIVATION]) === 0;
-      if (!isUsual && scheduler.preempts(index, block)) continue;
-      const behaviour = words[block + BEHAVIOUR];
-      const program = programs[behaviour];
-      if (program === undefined) {
-        scheduler.park(index, behaviour);
-        continue;
-      }
-      const low = words[block + ID_LOW];
-      const high = words[block + ID_HIGH];
-      let self: ActorSelf;
-      if (program.stateLayout === undefined) self = scheduler.instance(block);
-      else {
-        self = selves[behaviour] ?? scheduler.selfOf(program, behaviour);
-        self.low = low;
-        self.high = high;
-      }
-      words[threadBlock + IN_HAND] = 0;
-      words[threadBlock + TURN_ACTOR] = index;
-      words[threadBlock + TURN_SEQUENCE] += 1;
-      mail.stamp.setFrom(low, high);
-      let turned: number = DONE;
-      try {
-        if (words[block + REMOTE_STACK] !== 0) mail.refill(block);
-        turned = program.turn(self, index, words[block + TAIL], scheduler.reductions);
-        if (turned !== DONE) scheduler.left(turned, program, self, index);
-      } catch (error) {
-        turned = STOPPED;
-        scheduler.failed(error, self, index);
-      }
-      // A call, and V8 ends a worker that was told to end at calls and loops: so a turn that was
-      // too long, in native code to its end, does not count as ended (ACTORS-W3).
-      mail.stamp.setFrom(0, 0);
-      words[threadBlock + TURN_SEQUENCE] += 1;
-      if (turned !== DONE) continue;
-      if (words[block + LOCAL_DEBT] < 0) mail.returnCredits(block);
-      // What came to the remote stack during the turn is announced (NOTICE-1).
-      if (words[block + HEAD] !== 0) mail.schedule(index, block);
-      else words[block + SCHEDULED] = 0;
+  /** Ends the turn that threw. What was thrown between two turns is no actor's fault. */
+  private failed(turns: Turns, error: unknown): void {
+    const { thread } = this.home;
+    const { words, mail } = thread;
+    if ((words[mail.threadBlock + turnSequence] & 1) === 0) throw error;
+    const index = words[mail.threadBlock + turnActor];
+    const slot = words[mail.threadBlock + inHand];
+    turns.abort();
+    if (error instanceof UnknownBehaviours) {
+      mail.putBack(thread.blockOf(index), slot);
+      this.lives.starts.park(index, error.indices);
+    } else {
+      this.lives.failInHand(index, slot, 'crashed', error);
+      this.lives.end(index, 'crashed', error);
     }
-  };
+    mail.stamp.setFrom(0, 0);
+    words[mail.threadBlock + turnSequence] += 1;
+  }
 }

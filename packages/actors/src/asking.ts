@@ -1,0 +1,37 @@
+/** How an ask begins: its place in the table, the slot of its reply (REPLY-1), its request. */
+import type { AskOptions } from './contract/messages.js';
+import { MessageSlot, ThreadBlock } from './layouts.js';
+import type { CompiledMessage } from './program.js';
+import type { ActorThread } from './thread.js';
+
+const SLOT_WORDS = MessageSlot.size / 4;
+const ASK_THREAD = MessageSlot.plain.askThread;
+
+/** Asks the actor `low`, `high`. Rejects with what a tell would throw; nothing is kept then. */
+export type Asking = (
+  low: number,
+  high: number,
+  message: CompiledMessage,
+  payload: unknown,
+  options: unknown,
+) => Promise<unknown>;
+
+/** One thread's. A closure, so that the memory is a constant of its code. */
+export function createAsking({ words, mail, asks, askTimeoutMs }: ActorThread): Asking {
+  const lastTicket = mail.threadBlock + ThreadBlock.word.lastTicket;
+  return (low, high, message, payload, options) => new Promise((resolve, reject) => {
+    const timeoutMs = (options as AskOptions | undefined)?.timeoutMs ?? askTimeoutMs;
+    const ticket = asks.enter(low, message, timeoutMs, resolve, reject);
+    words[lastTicket] = ticket;
+    let replySlot = 0;
+    try {
+      replySlot = mail.reserve(low);
+      words[mail.slotBase + replySlot * SLOT_WORDS + ASK_THREAD] = 0;
+      message.request(low, high, payload, ticket, replySlot);
+    } catch (error) {
+      asks.withdraw(ticket);
+      if (replySlot !== 0) mail.release(replySlot);
+      throw error;
+    }
+  });
+}

@@ -1,0 +1,222 @@
+/**
+ * Dispatch: the loop within a turn (turns.ts) that takes an actor's messages and runs its handlers.
+ *
+ * TURN-1 (ACTORS-W1): the thread's block names the message in hand before that leaves its list, and
+ *   a handled message has no target before its slot is released. So a successor knows what was
+ *   handled, what was in hand and what was not.
+ * TURN-2: a view is used again and again, unless its handler returned a promise or a generator:
+ *   then its activation holds the view, and the next message gets another (ACTORS-O8). A view that
+ *   can reply is pointed at slot 0, where nobody asks, before its request's slot is released. So a
+ *   late reply is ignored. With development checks every view ends so (VIEW-1), at EXPIRED.
+ */
+import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
+import type { Mailboxes } from '../mailbox.js';
+import type { GeneratedMemory } from './compile.js';
+import { blockOf, giveSlot, placeNames, slotIn, slotWord } from './places.js';
+import { EXPIRED } from './views.js';
+import type { FieldsViewObject } from './views.js';
+
+/** What dispatch needs of its thread. */
+export interface DispatchScope extends GeneratedMemory {
+  /** Says whether views expire (VIEW-1). */
+  readonly references: { readonly isChecked: boolean };
+  readonly mail: Mailboxes;
+  /** By behaviour; undefined where it is not imported. */
+  readonly programs: readonly unknown[];
+  /** Word of a slot's payload. */
+  payloadWord(slot: number): number;
+  readValue(slot: number, isLent: boolean): unknown;
+  /** @throws UnknownBehaviours if the actor's behaviour is not imported on this thread */
+  requireRef(low: number): void;
+  /** Gives back a handled message that is more than a slot. */
+  finish(slot: number): void;
+  /** Gives back a message for an actor that has ended. */
+  discard(slot: number): void;
+  /** Hands a letter that came back to its sender. What the handler throws comes through. */
+  returned(self: unknown, slot: number): void;
+  /** Ends the ask of a handler that has returned without a reply. */
+  endUnanswered(slot: number): void;
+}
+
+/** One message as dispatch sees it. */
+export interface DispatchedMessage {
+  readonly View: new () => FieldsViewObject;
+  readonly handler: (self: unknown, message: unknown) => unknown;
+  readonly isValue: boolean;
+  readonly isLent: boolean;
+  readonly isReply: boolean;
+  /** Word offsets of its refs, whose behaviours must be known before the handler runs. */
+  readonly refs: readonly number[];
+}
+
+/** The generator of a handler, asynchronous or not. */
+export interface HandlerGenerator {
+  next(): unknown;
+  return(): unknown;
+}
+
+/** What a handler returned that has not ended yet, and the view of the message that it holds. */
+export interface HeldHandler {
+  readonly result: PromiseLike<unknown> | HandlerGenerator;
+  readonly view: FieldsViewObject;
+}
+
+/** Statements that leave the loop: a handler's `result` holds its `view`, or it called `stop`. */
+export interface DispatchExits {
+  readonly held: string;
+  readonly stopped: string;
+}
+
+const KNOWN_ACTORS = 256;
+const PAYLOAD = MessageSlot.offset.inline / 4;
+const KIND_MASK = 0xffff;
+const REDUCTION_SHIFT = 10;
+const slot = MessageSlot.plain;
+const { mailboxHead, mailboxTail, localDebt, behaviour } = ActorBlock.plain;
+/** What a payload costs (ACTORS-S3). Fields are too few bytes to cost anything. */
+const CHARGE = `reductions -= words[at + ${slot.payloadBytes}] >> ${REDUCTION_SHIFT};`;
+
+/** The names that `dispatchOf` uses, beside those of its turn and of its messages. */
+export function dispatchNames(scope: DispatchScope): Readonly<Record<string, unknown>> {
+  // Ids, two words each, of actors whose behaviours were found imported; by their low bits.
+  const known = new Int32Array(2 * KNOWN_ACTORS);
+  return { ...placeNames(scope.mail), scope, programs: scope.programs, isHeld, known };
+}
+
+/** The handler and the class of views of each message. */
+export function messageNames(
+  messages: readonly DispatchedMessage[],
+): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(messages.flatMap(({ View, handler }, n): [string, unknown][] =>
+    [[`View${n}`, View], [`handler${n}`, handler]]));
+}
+
+/** Statements that handle the messages in the list of `block` now, while reductions are left. */
+export function dispatchOf(
+  scope: DispatchScope,
+  messages: readonly DispatchedMessage[],
+  { held, stopped }: DispatchExits,
+): string {
+  const { mail } = scope;
+  return `const last = words[block + ${mailboxTail}];
+    let reductions = worker.reductions | 0;
+    let next = words[block + ${mailboxHead}];
+    let slot = 0;
+    while (slot !== last && reductions > 0) {
+      slot = ${slotIn(mail, 'next')};
+      const at = ${slotWord(mail, 'slot')};
+      words[${mail.threadBlock + ThreadBlock.word.inHand}] = slot;
+      ${takeOf(mail)}
+      if (words[at + ${slot.toLow}] !== low || words[at + ${slot.toHigh}] !== high) {
+        scope.discard(slot);
+        continue;
+      }
+      handled[0] += 1;
+      const header = words[at + ${slot.message}];
+      reductions -= 1;
+      switch (header & ${KIND_MASK}) {
+        ${messages.map(caseOf(scope, held)).join('\n')}
+        default: ${CHARGE} scope.returned(self, slot);
+      }
+      if (header > ${KIND_MASK}) scope.finish(slot);
+      else {
+        words[at + ${slot.toLow}] = 0;
+        ${giveSlot(mail)}
+      }
+      if (self.stopRequested === true) { ${stopped} }
+    }`;
+}
+
+/** The statements that take the first message off the list (Mailboxes.take). */
+function takeOf(mail: Mailboxes): string {
+  return `next = words[at + ${slot.next}];
+    words[block + ${mailboxHead}] = next;
+    if (next === 0) words[block + ${mailboxTail}] = 0;
+    const debt = words[block + ${localDebt}] - 1;
+    words[block + ${localDebt}] = debt;
+    if (debt < ${0 - mail.batch}) mail.returnCredits(block);`;
+}
+
+function caseOf(
+  scope: DispatchScope,
+  held: string,
+): (message: DispatchedMessage, n: number) => string {
+  const { isChecked } = scope.references;
+  const nowhere = isChecked ? EXPIRED : scope.payloadWord(0);
+  return ({ refs, isValue, isLent, isReply }, n) => {
+    const leaves = isReply || isChecked;
+    return `case ${n}: {
+    const view = own.view${n};
+    view.at = at + ${PAYLOAD};
+    ${refs.map((offset) => requireOf(scope.mail, PAYLOAD + offset)).join(' ')}
+    ${isValue ? `${CHARGE} view.value = scope.readValue(slot, ${isLent});` : ''}
+    ${isReply ? replyCall(n, nowhere) : `const result = handler${n}(self, view);`}
+    if (result !== undefined && isHeld(result)) {
+      own.view${n} = new View${n}();
+      ${held}
+    }
+    ${isReply ? closeCall(n) : ''}
+    ${leaves ? `view.at = ${nowhere};` : ''}
+    break;
+  }`;
+  };
+}
+
+/**
+ * Looks first whether the behaviour of the ref at a word of the slot is imported. Once for an
+ * actor: that is in its block, on the line which its owner writes with every message.
+ */
+function requireOf(mail: Mailboxes, word: number): string {
+  return `{
+    const refLow = words[at + ${word}];
+    const refHigh = words[at + ${word + 1}];
+    const entry = 2 * (refLow & ${KNOWN_ACTORS - 1});
+    if (known[entry] !== refLow || known[entry + 1] !== refHigh) {
+      if (programs[words[${blockOf(mail, 'refLow')} + ${behaviour}]] === undefined)
+        scope.requireRef(refLow);
+      known[entry] = refLow;
+      known[entry + 1] = refHigh;
+    }
+  }`;
+}
+
+/** Who ends without a reply may still hold the view: the next request gets another. */
+function closeCall(n: number): string {
+  return `if (words[at + ${slot.askThread}] !== 0) {
+    scope.endUnanswered(slot);
+    own.view${n} = new View${n}();
+  }`;
+}
+
+function replyCall(n: number, nowhere: number): string {
+  return `let result;
+    try { result = handler${n}(self, view); }
+    catch (error) { view.at = ${nowhere}; own.view${n} = new View${n}(); throw error; }`;
+}
+
+/** True for what a handler returned that has not ended yet. */
+export function isHeld(result: unknown): boolean {
+  return isThenable(result) || isGenerator(result);
+}
+
+/** True for generators of either kind and what behaves like them. */
+function isGenerator(candidate: unknown): candidate is HandlerGenerator {
+  return (
+    typeof candidate === 'object' &&
+    candidate !== null &&
+    'next' in candidate &&
+    typeof candidate.next === 'function' &&
+    'return' in candidate &&
+    typeof candidate.return === 'function'
+  );
+}
+
+/** True for promises and what behaves like them. */
+export function isThenable(candidate: unknown): candidate is PromiseLike<unknown> {
+  return (
+    typeof candidate === 'object' &&
+    candidate !== null &&
+    'then' in candidate &&
+    typeof candidate.then === 'function'
+  );
+}

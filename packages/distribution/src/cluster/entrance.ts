@@ -77,7 +77,10 @@ export class Entrance {
   receive(message: ClusterMessage): void {
     const { disk, send } = this.#parts;
     const { boot } = disk.record;
-    if (message.kind === 'join') {
+    if (message.kind === 'join' && disk.record.clusterId !== '') {
+      // This node has a cluster, and has yet to open its log (ENTRANCE-1).
+      send(message.address, { kind: 'waiting', asked: message.asked });
+    } else if (message.kind === 'join') {
       const { seekers, address, asked } = message;
       this.#seekers.merge(seekers);
       send(address, { kind: 'seekers', asked, seekers: this.#founders });

@@ -94,6 +94,8 @@ interface Machine {
   ended: Set<number>;
   /** It has another disk since it became a member. */
   hasLostDisk: boolean;
+  /** Calls of `leave` in this start that were not rejected. */
+  leaves: number;
 }
 
 class ClusterSimulation {
@@ -133,7 +135,7 @@ class ClusterSimulation {
       const id = `n${n}`;
       return {
         id, host: this.#host(id, id), address: id, starts: 0, isUp: false, cluster: undefined,
-        ended: new Set(), hasLostDisk: false,
+        ended: new Set(), hasLostDisk: false, leaves: 0,
       };
     });
   }
@@ -220,6 +222,8 @@ class ClusterSimulation {
   }
 
   #missing(sinceMs: number): string | undefined {
+    const leaving = this.#machines.find(({ leaves }) => leaves > 0);
+    if (leaving !== undefined) return `${leaving.id} is leaving`;
     const disagreement = disagreementOf(this.#machines, this.#votersMax);
     if (disagreement !== undefined) return disagreement;
     for (const program of this.#programs) {
@@ -278,12 +282,17 @@ class ClusterSimulation {
     const restart = async (): Promise<void> => {
       if (machine.starts === starts) await this.#crash(machine);
     };
-    cluster.leave().then(restart, (error: unknown) => this.#expect(machine, error));
+    machine.leaves += 1;
+    cluster.leave().then(restart, (error: unknown) => {
+      machine.leaves -= 1;
+      this.#expect(machine, error);
+    });
   }
 
   #start(machine: Machine): void {
     machine.isUp = true;
     machine.starts += 1;
+    machine.leaves = 0;
     machine.ended = new Set();
     if (this.#random.below(2) === 0) machine.address = `${machine.id} at ${machine.starts}`;
     this.#join(machine).catch(async (error: unknown) => {

@@ -9,6 +9,7 @@ export function disagreementOf(
   for (const { id, cluster } of machines) {
     if (cluster === undefined) return `${id} is no member`;
     const nodes = cluster.nodes();
+    if (nodes.length < machines.length) return `${id} sees ${nodes.length} nodes`;
     views.add(nodes.map((node) => `${node.id} ${node.number} ${node.address} ${node.state}`)
       .join(', '));
     const members = cluster.consensus.members().toSorted();

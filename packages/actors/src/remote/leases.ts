@@ -3,6 +3,8 @@
  *
  * LEASES-1: who took a lease is told once when that is not certain any more. The workers know for
  *   how long they may run such actors without another look, also after the process stood still.
+ * LEASES-2: a lease that has run out between two looks is lost, even if a late renewal has made it
+ *   good again: what ran under it may have been fenced, or not been started.
  */
 import type { Lease } from '@ganglion/distribution/contract';
 import type { Timer } from '@ganglion/runtime/contract';
@@ -18,8 +20,8 @@ const FENCE_MS_MAX = 2 ** 30;
 export class Leases {
   readonly #thread: ActorThread;
   readonly #lease: (name: string) => Promise<Lease>;
-  /** Each with what is called when it is lost. */
-  readonly #held = new Map<Lease, () => void>();
+  /** Each with what is called when it is lost, and until when the last look found it good. */
+  readonly #held = new Map<Lease, { readonly lost: () => void; untilMs: number }>();
   #timer: Timer | undefined;
   #isClosed = false;
 
@@ -36,7 +38,7 @@ export class Leases {
     while (!this.#isClosed) {
       try {
         const lease = await this.#lease(name);
-        this.#held.set(lease, lost);
+        this.#held.set(lease, { lost, untilMs: Infinity });
         if (this.#isClosed) this.release(lease);
         else {
           this.#watch();
@@ -73,14 +75,17 @@ export class Leases {
   }
 
   #look(): void {
-    for (const [lease, lost] of this.#held) {
-      if (lease.isHeld()) continue;
-      this.release(lease);
-      lost();
+    const { words, memory, clock } = this.#thread;
+    for (const [lease, known] of this.#held) {
+      const nowMs = clock.monotonicMs();
+      if (nowMs < known.untilMs && lease.isHeld()) known.untilMs = nowMs + lease.validForMs();
+      else {
+        this.release(lease);
+        known.lost();
+      }
     }
     // What ran under the last of them stays fenced.
     if (this.#held.size === 0) return;
-    const { words, memory, clock } = this.#thread;
     let validMs = FENCE_MS_MAX;
     for (const lease of this.#held.keys()) validMs = Math.min(validMs, lease.validForMs());
     const { system } = memory.region.plan.sections;

@@ -41,3 +41,25 @@ test('a link with a singleton is made anew with the next one', async () => {
   }
   expect(a.exits.map(({ reason }) => reason)).toEqual(['crashed', 'killed']);
 });
+
+test('LEASES-2: a singleton comes back whose lease ran out for a moment only', async () => {
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Counter] });
+  const a = nodes.system('a');
+  const total = a.singleton('total', Counter, { count: 5 });
+  const pass = async (ms: number): Promise<void> => {
+    await nodes.settle();
+    await a.time.run(ms);
+    await nodes.settle();
+  };
+  // The lease lasts a second, and its node looks at it every 100 ms.
+  await pass(10);
+  nodes.change('a', 'suspect');
+  await pass(1_010);
+  total.tell.fail();
+  await pass(10);
+  nodes.change('a', 'alive');
+  await pass(1_000);
+  const asked = Promise.allSettled([total.ask.get()]);
+  await pass(6_000);
+  expect(await asked).toMatchObject([{ value: 5 }]);
+});

@@ -118,5 +118,5 @@ test.each(FAULTS)('$what is found', async ({ what, sentence, ...fault }) => {
     const { violations } = await simulateActors({ seed, nodes: 3, windows: 2, ...fault });
     found = violations.find((violation) => sentence.test(violation));
   }
-  expect(found, what).toMatch(sentence);
+  expect(found, `${what} in ${TRIES} seeds`).toMatch(sentence);
 });

@@ -11,6 +11,8 @@ export interface Candidate {
   /** The setting, for people. */
   readonly setting: string;
   start(): Promise<Running | Skipped>;
+  /** The same with a part of the work, where to try all candidates with the whole is too slow. */
+  readonly startTrial?: (() => Promise<Running | Skipped>) | undefined;
 }
 
 /** Starts the fastest candidate; its note lists what every candidate took. */
@@ -18,10 +20,11 @@ export async function startFastest(
   candidates: readonly Candidate[],
   probes: number = PROBES,
 ): Promise<Running | Skipped> {
-  let best: { readonly running: Running; readonly seconds: number } | undefined;
+  let best: (Candidate & { readonly running: Running; readonly seconds: number }) | undefined;
   const seen: string[] = [];
-  for (const { setting, start } of candidates) {
-    const running = await start();
+  for (const candidate of candidates) {
+    const { setting, start, startTrial = start } = candidate;
+    const running = await startTrial();
     if ('skipped' in running) {
       await best?.running.close();
       return running;
@@ -31,12 +34,14 @@ export async function startFastest(
     seen.push(`${setting} ${(seconds * 1_000).toFixed(0)} ms`);
     if (best === undefined || seconds < best.seconds) {
       await best?.running.close();
-      best = { running, seconds };
+      best = { ...candidate, running, seconds };
     } else {
       await running.close();
     }
   }
   if (best === undefined) throw new RangeError('no candidates');
-  const { running } = best;
+  if (best.startTrial !== undefined) await best.running.close();
+  const running = best.startTrial === undefined ? best.running : await best.start();
+  if ('skipped' in running) return running;
   return { ...running, note: `${running.note}; fastest of: ${seen.join(', ')}` };
 }

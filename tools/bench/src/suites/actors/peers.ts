@@ -24,6 +24,8 @@ export interface ErlangProgram {
   readonly warmups?: number;
   /** Samples by which the best setting is found. @default 3 */
   readonly probes?: number;
+  /** Work of each of these. @default that of a sample */
+  readonly probeAmount?: number;
   /** Further flags of `erl`. */
   readonly flags?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
@@ -56,19 +58,23 @@ export async function startErlang(
   if (folder === undefined) return { skipped: 'apt-get install erlang-base' };
   const schedulers = [...new Set([1, processorCount()])];
   const candidates = functions.flatMap((function_) =>
-    schedulers.map((count) => ({
-      setting: `${module}:${function_} +S ${count}:${count}`,
-      start: () => startLineChild({
+    schedulers.map((count) => {
+      const startWith = (work: number) => () => startLineChild({
         name: 'erlang',
         command: 'erl',
         args: [
           '-noshell', '+S', `${count}:${count}`, '+P', PROCESSES_MAX, ...flags, '-pa', folder,
-          '-run', 'bench_peer', 'main', module, function_, String(amount), String(warmups),
+          '-run', 'bench_peer', 'main', module, function_, String(work), String(warmups),
         ],
         env,
         limitMs: LIMIT_MS,
-      }),
-    })));
+      });
+      return {
+        setting: `${module}:${function_} +S ${count}:${count}`,
+        start: startWith(amount),
+        startTrial: program.probeAmount === undefined ? undefined : startWith(program.probeAmount),
+      };
+    }));
   return startFastest(candidates, probes);
 }
 

@@ -52,7 +52,8 @@ async function erlang(functions: readonly string[], amount: number): Promise<Run
   const epmd = await startEpmd();
   try {
     const running = await startErlang({
-      module: 'remote', functions,
+      // A sample of `count` takes it 4 s. One warm-up connects; its code is compiled when loaded.
+      module: 'remote', functions, warmups: 1, probeAmount: Math.ceil(amount / 5),
       flags: ['-start_epmd', 'false'], env: { ERL_EPMD_PORT: String(epmd.port) },
     }, amount);
     if ('skipped' in running) {

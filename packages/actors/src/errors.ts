@@ -58,11 +58,4 @@ export class ActorsError extends Error {
   }
 }
 
-/** The text of whatever was thrown. Never throws itself. */
-export function textOf(thrown: unknown): string {
-  try {
-    return thrown instanceof Error ? thrown.message : String(thrown);
-  } catch {
-    return 'something without a text was thrown';
-  }
-}
+export { textOf } from '@ganglion/runtime';

@@ -35,7 +35,4 @@ export class AppError extends Error {
   }
 }
 
-/** The text of whatever was thrown. */
-export function textOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
-}
+export { textOf } from '@ganglion/runtime';

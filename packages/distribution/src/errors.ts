@@ -50,7 +50,4 @@ export class DistributionError extends Error {
   }
 }
 
-/** What was thrown, for the end of a sentence. */
-export function textOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
-}
+export { textOf } from '@ganglion/runtime';

@@ -40,3 +40,12 @@ export class RuntimeError extends Error {
     return typeof value === 'object' && value !== null && BRAND in value;
   }
 }
+
+/** The text of whatever was thrown. Never throws itself. */
+export function textOf(thrown: unknown): string {
+  try {
+    return thrown instanceof Error ? thrown.message : String(thrown);
+  } catch {
+    return 'something without a text was thrown';
+  }
+}

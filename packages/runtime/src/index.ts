@@ -4,7 +4,7 @@ export { nodeCpuYield } from './cpu-yield.js';
 export { msgpackCodec } from './codec/msgpack.js';
 export { codecDefaults, resolveCodecOptions } from './codec/options.js';
 export type { CodecOptions } from './codec/options.js';
-export { RuntimeError } from './errors.js';
+export { RuntimeError, textOf } from './errors.js';
 export type { RuntimeErrorCode } from './errors.js';
 export { struct } from './layout.js';
 export type { Field, FieldKind, Struct } from './layout.js';

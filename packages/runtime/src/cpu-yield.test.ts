@@ -1,3 +1,4 @@
+import { createRequire } from 'node:module';
 import { expect, test, vi } from 'vitest';
 import { nodeCpuYield } from './cpu-yield.js';
 
@@ -8,4 +9,15 @@ test('a thread yields its CPU without a warning, and later warnings are told', (
   expect(warn).not.toHaveBeenCalled();
   expect(process.emitWarning).toBe(warn);
   warn.mockRestore();
+});
+
+test('where WASI is not permitted there is no yield, and later warnings are told', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  const wasi = createRequire(import.meta.url)('node:wasi') as { WASI: new () => object };
+  vi.spyOn(wasi, 'WASI').mockImplementation(function refuse() {
+    throw new Error('access is restricted');
+  });
+  expect(nodeCpuYield()).toBeUndefined();
+  expect(process.emitWarning).toBe(warn);
+  vi.restoreAllMocks();
 });

@@ -7,6 +7,8 @@
  *   link. When a frame came back, everything is told again.
  * BORDER-2: another version of a behaviour, whose shape differs, is another behaviour. A thread
  *   that would run it has only its own, and refuses it.
+ * BORDER-3: no code travels. A module that another node names is a file of this machine; a URL of
+ *   another kind may hold its own source.
  */
 import { msgpackCodec } from '@ganglion/runtime';
 import type { Codec } from '@ganglion/runtime/contract';
@@ -174,6 +176,7 @@ export class Border {
     if (shape === undefined) return `${name} is too large to be reached from other nodes`;
     try {
       const module = new URL(path, this.#parts.root).href;
+      if (!module.startsWith('file:///')) return `the module of ${name} is no file`;
       peer.behaviours.set(number, directory.indexOfVersion({ module, name }, shape));
       return undefined;
     } catch (error) {

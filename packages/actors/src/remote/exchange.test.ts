@@ -342,3 +342,29 @@ test('CLUSTER-NAME-2: who loses a race for a name hears it from who has it', asy
   await settled(system, system.registerInCluster('other', system.spawn(0, Total)));
   expect(new TextDecoder().decode(link.last(FrameKind.located).payload)).toBe('name/other');
 });
+
+test('what is sent outside of a step and meets a full link goes out when it has room', async () => {
+  const { link, system } = near();
+  link.lease = async () => held;
+  link.receive(FrameKind.seek, { detail: 1, payload: new TextEncoder().encode('name/total') });
+  await settled(system, system.registerInCluster('total', system.spawn(0, Total)));
+  link.isFull = true;
+  await settled(system, system.unregisterInCluster('total'));
+  link.isFull = false;
+  await system.time.run(10);
+  await system.settle();
+  expect(link.last(FrameKind.located)).toMatchObject({ low: 0, high: 0 });
+});
+
+test.each([
+  'data:text/javascript,export const Total = 1', 'node:repl', 'https://far/total.js', '//far/t.js',
+])('BORDER-3: no actor is started of the module %s', async (module) => {
+  const { link, system } = near();
+  const payload = new TextEncoder().encode(`${module}\nTotal`);
+  link.receive(FrameKind.behaviour, { number: 9, payload, rest: packShape(shapeOf(Total)) });
+  link.receive(FrameKind.spawn, { number: 1, detail: 9, payload: new Uint8Array(4) });
+  await system.settle();
+  expect(link.sent).toMatchObject([
+    { kind: FrameKind.missing, detail: reasonNumber('behaviourUnknown') },
+  ]);
+});

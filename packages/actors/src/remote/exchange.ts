@@ -72,7 +72,7 @@ export class Exchange {
     const { thread, seat, root, blocks } = parts;
     this.#parts = parts;
     this.#thread = thread;
-    this.#peers = new Peers(seat, parts.wake);
+    this.#peers = new Peers(seat, () => this.#looks.request());
     this.#looks = new Looks(thread.timers, parts.wake);
     this.#stalls = new Stalls(parts);
     this.#standIns = new StandIns(thread);

@@ -30,8 +30,13 @@ export interface Asked {
   readonly slot: number;
 }
 
-/** What it needs of the seat. */
-export type PeerSeat = Pick<ClusterSeat, 'send' | 'bufferedBytes'>;
+/** How frames get to a node. */
+export interface PeerParts {
+  readonly seat: Pick<ClusterSeat, 'send' | 'bufferedBytes'>;
+  readonly pack: Pack;
+  /** The seat has refused frames, which wait for `flush`. */
+  readonly onFull: () => void;
+}
 
 /** See the file's header. */
 export class Peer implements PackTarget {
@@ -54,14 +59,16 @@ export class Peer implements PackTarget {
   readonly asked = new Map<number, Asked>();
   /** Watches actors of this node on its behalf (watches.ts); made at the first. */
   deputy: IdWords | undefined;
-  readonly #seat: PeerSeat;
+  readonly #seat: PeerParts['seat'];
   readonly #pack: Pack;
+  readonly #onFull: () => void;
   /** What the seat had no room for, in order. */
   #waiting: Parcel[] = [];
 
-  constructor(seat: PeerSeat, pack: Pack, { id, number, state }: Neighbour) {
+  constructor({ seat, pack, onFull }: PeerParts, { id, number, state }: Neighbour) {
     this.#seat = seat;
     this.#pack = pack;
+    this.#onFull = onFull;
     this.id = id;
     this.number = number;
     this.state = state;
@@ -100,6 +107,7 @@ export class Peer implements PackTarget {
   push(parcel: Parcel): void {
     this.#waiting.push(parcel);
     this.flush();
+    if (this.waits) this.#onFull();
   }
 
   /** False while it should get no more mail. */

@@ -4,29 +4,29 @@ import type { IdWords } from '../spawn.js';
 import { Pack } from './pack.js';
 import type { Parcel } from './pack.js';
 import { Peer } from './peer.js';
+import type { PeerParts } from './peer.js';
 
 /** See the file's header. */
 export class Peers {
   /** This node, for requests that name it. */
   readonly self: Peer;
-  readonly #seat: ClusterSeat;
-  readonly #pack = new Pack();
+  readonly #parts: PeerParts;
   readonly #byId = new Map<string, Peer>();
   /** The last one of each id that is gone, for what a link still gives back. */
   readonly #gone = new Map<string, Peer>();
   readonly #looped: Parcel[] = [];
   #all: readonly Peer[] | undefined;
 
-  /** @param wake has the control thread look for what this node has sent to itself */
-  constructor(seat: ClusterSeat, wake: () => void) {
+  /** @param look has the control thread look after frames that wait, for this node or for room */
+  constructor(seat: ClusterSeat, look: () => void) {
     const { id, number } = seat;
     const send = (_to: string, frames: Uint8Array, attachment?: Uint8Array): void => {
       this.#looped.push({ frames, attachment });
-      wake();
+      look();
     };
-    this.#seat = seat;
+    this.#parts = { seat, pack: new Pack(), onFull: look };
     this.self = new Peer(
-      { send, bufferedBytes: () => 0 }, this.#pack, { id, number, state: 'alive' },
+      { ...this.#parts, seat: { send, bufferedBytes: () => 0 } }, { id, number, state: 'alive' },
     );
     this.#byId.set(id, this.self);
   }
@@ -37,7 +37,7 @@ export class Peers {
 
   /** Sends what waits for others to travel with it. */
   flush(): void {
-    this.#pack.close();
+    this.#parts.pack.close();
   }
 
   /** True while frames wait that this node has sent to itself. */
@@ -64,7 +64,7 @@ export class Peers {
     const known = this.#byId.get(id);
     const isKnown = known?.number === number;
     if (!isKnown && state === 'gone') return undefined;
-    const peer = isKnown ? known : new Peer(this.#seat, this.#pack, neighbour);
+    const peer = isKnown ? known : new Peer(this.#parts, neighbour);
     peer.state = state;
     this.#byId.set(id, peer);
     this.#all = undefined;

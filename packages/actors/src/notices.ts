@@ -237,6 +237,11 @@ export class Notices {
     }
   }
 
+  /** True if `takeReady` would give an actor. */
+  get hasReady(): boolean {
+    return this.atomics.load(this.threads + this.thread * THREAD_WORDS + READY_STACK) !== 0;
+  }
+
   /** Takes this thread's ready actors, in order; follow with `nextReady`. */
   takeReady(): number {
     const stack = this.threads + this.thread * THREAD_WORDS + READY_STACK;

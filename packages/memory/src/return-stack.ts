@@ -42,6 +42,8 @@ export interface ReturnStacks {
    * was none, STACK_CLOSED if nothing was pushed.
    */
   offer(head: number, node: number): number;
+  /** The same, in one step, for nodes that are linked from the newest down to the oldest. */
+  offerList(head: number, newest: number, oldest: number): number;
   /** Closes the stack; returns what `take` would have. */
   close(head: number): number;
   /** Opens a closed stack again: it is empty. A plain store, which the caller publishes. */
@@ -80,6 +82,14 @@ export function createReturnStacks(words: Int32Array, nodes: NodeLayout): Return
     }
     return reversed;
   };
+  const offerList = (head: number, newest: number, oldest: number): number => {
+    for (;;) {
+      const seen = atomics.load(head);
+      if (seen === STACK_CLOSED) return STACK_CLOSED;
+      words[link + oldest * strideWords] = seen;
+      if (atomics.compareExchange(head, seen, newest) === seen) return seen;
+    }
+  };
   return Object.freeze({
     push(head: number, node: number): boolean {
       for (;;) {
@@ -100,6 +110,7 @@ export function createReturnStacks(words: Int32Array, nodes: NodeLayout): Return
         if (atomics.compareExchange(head, seen, node) === seen) return seen;
       }
     },
+    offerList,
     close(head: number): number {
       return atomics.exchange(head, STACK_CLOSED);
     },

@@ -157,7 +157,8 @@ test('ATTACHMENT-2: leaves the heap with the node that it came from', async () =
 test('INCOMING-1: a node that sends more bytes than are to wait is told to pause', async () => {
   const node = await withTotal();
   const { link, system, own } = node;
-  const large = msgpackCodec().encode('x'.repeat(2 ** 20 - 100));
+  // The small messages that wait count too.
+  const large = msgpackCodec().encode('x'.repeat(2 ** 20 - 1_100));
   const sent = (kind: number): number => link.sent.filter((frame) => frame.kind === kind).length;
   for (let n = 0; n < 256; n++)
     link.receive(FrameKind.tell, { ...own, payload: new Uint8Array([1, 0, 0, 0]) });

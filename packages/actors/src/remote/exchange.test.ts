@@ -368,3 +368,29 @@ test.each([
     { kind: FrameKind.missing, detail: reasonNumber('behaviourUnknown') },
   ]);
 });
+
+test('OUTGOING-1: only tells of one message are repeats of each other', async () => {
+  const node = near();
+  const total = await standIn(node, 7);
+  node.link.sent.length = 0;
+  for (const by of [1, 2]) total.tell.add({ by });
+  total.tell.line({ length: 3 });
+  void total.ask.line({ length: 4 });
+  total.tell.add({ by: 5 });
+  await node.system.settle();
+  const { tell, ask } = FrameKind;
+  expect(node.link.sent.map(({ kind, detail, payload }) => [kind, detail, payload[0]]))
+    .toEqual([[tell, 0, 1], [tell, 0, 2], [tell, 6, 3], [ask, 6, 4], [tell, 0, 5]]);
+});
+
+test('INCOMING-1: repeats wait for room as other tells do', async () => {
+  const { link, system } = near();
+  const total = system.spawn(0, Total);
+  const { low } = total as ActorRef as ActorRefObject;
+  const first = encodeFrame(FrameKind.tell, { low, high: 1 << 16, payload: new Uint8Array(4) });
+  const repeats = Array.from({ length: 20_000 }, (_, n) => [FrameKind.repeat, n + 1]).flat();
+  link.handler?.receive('far', Buffer.concat([first, Buffer.from(new Int32Array(repeats).buffer)]));
+  await system.settle();
+  expect(await settled(system, total.ask.get())).toBe(200_010_000);
+  expect(link.sent.map(({ kind }) => kind)).toEqual([FrameKind.pause, FrameKind.resume]);
+});

@@ -22,6 +22,7 @@ import { Attachments } from './attachments.js';
 import { Bonds } from './bonds.js';
 import { Border } from './border.js';
 import { ClusterActors } from './cluster-actors.js';
+import { shipCorked } from './cork.js';
 import type { ExchangeParts } from './exchange-parts.js';
 import { FrameKind, isRequest } from './frame.js';
 import type { Frame, FrameReader } from './frame.js';
@@ -135,15 +136,21 @@ export class Exchange {
     }
     if (!this.#incoming.waits || this.#incoming.retry()) this.#stalls.end();
     else this.#stalls.wait();
+    const shipping = { ship: () => this.#ship(), hasMail: () => mail.notices.hasReady };
+    shipCorked(shipping, this.#parts.poller);
+    this.#peers.flush();
+    this.#looks.done(this.#waits);
+  }
+
+  #ship(): boolean {
+    const { mail } = this.#thread;
     for (let index = mail.notices.takeReady(); index !== 0;) {
       const next = mail.notices.nextReady(index);
       mail.notices.clearReady(this.#thread.blockOf(index));
       this.#look(index);
       index = next;
     }
-    this.#outgoing.step(this.#standIns);
-    this.#peers.flush();
-    this.#looks.done(this.#waits);
+    return this.#outgoing.step(this.#standIns) && this.#peers.isPacking;
   }
 
   /** True while something waits for room. */
@@ -228,7 +235,7 @@ export class Exchange {
     const standIn = this.#standIns.at(index) ?? this.#begin(index, bits);
     if (standIn === undefined) return;
     if ((bits & Signal.related) !== 0) this.#bonds.look(standIn);
-    if ((bits & EXITS) !== 0) this.#signal(standIn, bits & EXITS);
+    if ((bits & EXITS) !== 0) this.#standIns.signal(standIn, bits & EXITS);
     if (words[block + plain.scheduled] === 0 && mail.hasMail(block)) mail.schedule(index, block);
     if (standIn.actor === undefined) this.clusterActors.routes.look(standIn);
   }
@@ -266,12 +273,6 @@ export class Exchange {
     if (refusal === undefined) return standIn;
     this.#end(standIn, missing('startFailed', refusal));
     return undefined;
-  }
-
-  #signal(standIn: StandIn, bits: number): void {
-    const { actor, peer } = standIn;
-    if (actor !== undefined) peer.send(FrameKind.signal, { ...actor, detail: bits });
-    else standIn.exits |= bits;
   }
 
   #standInFor(actor: IdWords, behaviour: number): IdWords {

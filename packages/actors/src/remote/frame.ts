@@ -62,6 +62,8 @@ export const FrameKind = Object.freeze({
   open: 25,
   /** `low`, `high` stands for the sharded actor that the payload says, of behaviour `number`. */
   key: 26,
+  /** This word and a payload: another `tell` with the head of the one before, which has no rest. */
+  repeat: 27,
 });
 
 /** One frame. What its kind does not use is 0. */
@@ -85,6 +87,8 @@ export function isRequest({ kind }: Frame): boolean {
 const NOTHING = new Uint8Array(0);
 /** Of a frame before its payload. */
 export const HEAD_BYTES: number = 9 * 4;
+/** The same of a `repeat`. */
+export const REPEAT_HEAD_BYTES = 4;
 /** A loop copies so many bytes in the time that it takes to make an array for `set`. */
 const LOOPED_BYTES_MAX = 64;
 
@@ -119,7 +123,6 @@ export interface PlainTell extends Pick<Frame, 'low' | 'high' | 'detail'> {
 
 /** What `writeFrame` writes for it, without an array for its payload. */
 export function writePlainTell(view: DataView, at: number, tell: PlainTell): void {
-  const { words, word, bytes } = tell;
   view.setInt32(at, FrameKind.tell, true);
   view.setInt32(at + 4, tell.low, true);
   view.setInt32(at + 8, tell.high, true);
@@ -127,10 +130,19 @@ export function writePlainTell(view: DataView, at: number, tell: PlainTell): voi
   view.setInt32(at + 16, tell.detail, true);
   view.setInt32(at + 20, 0, true);
   view.setInt32(at + 24, 0, true);
-  view.setInt32(at + 28, bytes, true);
+  view.setInt32(at + 28, tell.bytes, true);
   view.setInt32(at + 32, 0, true);
-  for (let n = 0; n < bytes >> 2; n++)
-    view.setInt32(at + HEAD_BYTES + 4 * n, words[word + n], true);
+  copyFields(tell, view, at + HEAD_BYTES);
+}
+
+/** The same behind a tell with the same head. */
+export function writeRepeat(view: DataView, at: number, tell: PlainTell): void {
+  view.setInt32(at, FrameKind.repeat, true);
+  copyFields(tell, view, at + REPEAT_HEAD_BYTES);
+}
+
+function copyFields({ words, word, bytes }: PlainTell, view: DataView, at: number): void {
+  for (let n = 0; n < bytes >> 2; n++) view.setInt32(at + 4 * n, words[word + n], true);
 }
 
 function copy(source: Uint8Array, view: DataView, at: number): void {
@@ -154,7 +166,7 @@ export interface FrameRun {
 
 /**
  * The frames in some bytes, which they share, one after the other: each call of `next` makes this
- * the next frame.
+ * the next frame. A `repeat` is read as the `tell` that it stands for.
  */
 export class FrameReader implements Frame {
   kind = 0;
@@ -174,6 +186,7 @@ export class FrameReader implements Frame {
   #payload = 0;
   #rest = 0;
   #end = 0;
+  #count = 0;
 
   constructor({ buffer, byteOffset, byteLength }: Uint8Array, attachment?: Uint8Array) {
     this.#view = new DataView(buffer, byteOffset, byteLength);
@@ -181,6 +194,21 @@ export class FrameReader implements Frame {
     this.#offset = byteOffset;
     this.#length = byteLength;
     this.attachment = attachment;
+  }
+
+  /** Frames that were read, with this one. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Of all frames and the attachment. */
+  get bytes(): number {
+    return this.#length + (this.attachment?.length ?? 0);
+  }
+
+  /** Bytes behind this frame. */
+  get bytesLeft(): number {
+    return this.#length - this.#end;
   }
 
   get payload(): Uint8Array {
@@ -191,10 +219,11 @@ export class FrameReader implements Frame {
     return this.attachment?.length ?? this.#rest - this.#payload;
   }
 
-  /** Copies a payload of whole words that is no attachment. */
-  copyPayload(words: Int32Array, word: number): void {
+  /** Copies a payload of whole words that is no attachment, or that of a repeat so far ahead. */
+  copyPayload(words: Int32Array, word: number, ahead = 0): void {
+    const offset = ahead * this.#repeatBytes;
     for (let at = this.#payload, to = word; at < this.#rest; at += 4)
-      words[to++] = this.#view.getInt32(at, true);
+      words[to++] = this.#view.getInt32(at + offset, true);
   }
 
   get rest(): Uint8Array {
@@ -203,6 +232,10 @@ export class FrameReader implements Frame {
 
   /** False if there is no other, or what follows is none. */
   next(): boolean {
+    if (this.countRepeats(1) === 1) {
+      this.skipRepeats(1);
+      return true;
+    }
     const view = this.#view;
     const at = this.#end;
     const isAlone = this.attachment !== undefined && at > 0;
@@ -221,7 +254,34 @@ export class FrameReader implements Frame {
     this.#payload = at + HEAD_BYTES;
     this.#rest = this.#payload + payloadBytes;
     this.#end = end;
+    this.#count += 1;
     return true;
+  }
+
+  /** How many repeats follow this frame, up to a limit. */
+  countRepeats(max: number): number {
+    const isBare = this.#rest === this.#end && this.attachment === undefined;
+    if (this.kind !== FrameKind.tell || !isBare) return 0;
+    const stride = this.#repeatBytes;
+    let count = 0;
+    for (let at = this.#end; count < max && at + stride <= this.#length; at += stride) {
+      if (this.#view.getInt32(at, true) !== FrameKind.repeat) break;
+      count += 1;
+    }
+    return count;
+  }
+
+  /** Goes on by repeats that were counted. */
+  skipRepeats(count: number): void {
+    const bytes = count * this.#repeatBytes;
+    this.#payload += bytes;
+    this.#rest += bytes;
+    this.#end += bytes;
+    this.#count += count;
+  }
+
+  get #repeatBytes(): number {
+    return REPEAT_HEAD_BYTES + this.#rest - this.#payload;
   }
 
   /**
@@ -230,18 +290,19 @@ export class FrameReader implements Frame {
    * @param hold gives what the first has as its attachment from now on
    */
   takeRun(hold: (attachment: Uint8Array) => Uint8Array): FrameRun {
-    const { low, high } = this;
-    const from = this.#payload - HEAD_BYTES;
-    let frames = 0;
-    let end = from;
-    do {
-      frames += 1;
-      end = this.#end;
-    } while (this.#isMessageNext(low, high) && this.next());
-    const held = this.attachment && hold(this.attachment);
-    const reader = new FrameReader(this.#bytes(from, end).slice(), held);
+    const { kind, low, high, number, detail, fromLow, fromHigh, rest, count } = this;
+    // The first may be a repeat, so it is written anew.
+    const payload = this.#bytes(this.#payload, this.#rest);
+    const first = { low, high, number, detail, fromLow, fromHigh, payload, rest };
+    const from = this.#end;
+    do this.skipRepeats(this.countRepeats(this.#length));
+    while (this.#isMessageNext(low, high) && this.next());
+    const bytes = new Uint8Array(frameBytes(first) + this.#end - from);
+    bytes.set(this.#bytes(from, this.#end), frameBytes(first));
+    const reader = new FrameReader(bytes, this.attachment && hold(this.attachment));
+    writeFrame(reader.#view, 0, kind, first);
     reader.next();
-    return { reader, frames };
+    return { reader, frames: 1 + this.#count - count };
   }
 
   /** True if the next frame is a message for an actor. */

@@ -18,6 +18,7 @@ import type { ActorThread } from '../thread.js';
 import type { Attachments } from './attachments.js';
 import { answerOf, isPlain, valueOf } from './border.js';
 import type { Border } from './border.js';
+import { Bursts } from './bursts.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import type { Frame, FrameReader } from './frame.js';
@@ -31,8 +32,9 @@ const { askThread: ASK_THREAD, askTicket: ASK_TICKET, replySlot: REPLY_SLOT } = 
 const MESSAGE_MASK = 0xffff;
 const KIND_SHIFT = 16;
 /** A node sends until it hears of it: the links have some 8 MiB more on their way. */
-const PAUSE = Object.freeze({ frames: 1_024, bytes: 2 ** 22 });
-const RESUME = Object.freeze({ frames: 256, bytes: 2 ** 20 });
+const PAUSE = Object.freeze({ runs: 1_024, frames: 16_384, bytes: 2 ** 22 });
+/** So many small messages keep an actor busy until the node has heard of it. */
+const RESUME = Object.freeze({ runs: 256, frames: 8_192, bytes: 2 ** 20 });
 const NOBODY: IdWords = Object.freeze({ low: 0, high: 0 });
 
 /** Messages that wait for room at one actor, all of one node. */
@@ -42,7 +44,6 @@ interface Queue {
   /** Each at the first frame that waits. */
   readonly runs: FrameReader[];
   frames: number;
-  /** Of their attachments. */
   bytes: number;
   isPaused: boolean;
 }
@@ -61,6 +62,7 @@ export class IncomingMail {
   readonly #border: Border;
   readonly #shapes: Shapes;
   readonly #attachments: Attachments;
+  readonly #bursts: Bursts;
   readonly #queues = new Map<string, Queue>();
   readonly #questions = new Map<number, Question>();
   #ticket = 0;
@@ -70,6 +72,7 @@ export class IncomingMail {
     this.#border = border;
     this.#shapes = shapes;
     this.#attachments = attachments;
+    this.#bursts = new Bursts(thread);
   }
 
   /** True while messages wait for room. */
@@ -102,8 +105,8 @@ export class IncomingMail {
     const { reader, frames } = frame.takeRun((attachment) => this.#attachments.hold(attachment));
     queue.runs.push(reader);
     queue.frames += frames;
-    queue.bytes += reader.attachment?.length ?? 0;
-    if (queue.isPaused || (queue.frames < PAUSE.frames && queue.bytes < PAUSE.bytes)) return;
+    queue.bytes += reader.bytes;
+    if (queue.isPaused || isBelow(queue, PAUSE)) return;
     queue.isPaused = true;
     peer.send(FrameKind.pause, this.#border.actorOf(own.low, own.high));
   }
@@ -116,7 +119,7 @@ export class IncomingMail {
         const { peer, own, frames } = queue;
         this.#advance(queue);
         hasPut ||= queue.frames < frames;
-        if (queue.isPaused && queue.frames <= RESUME.frames && queue.bytes <= RESUME.bytes) {
+        if (queue.isPaused && isBelow(queue, RESUME)) {
           queue.isPaused = false;
           peer.send(FrameKind.resume, this.#border.actorOf(own.low, own.high));
         }
@@ -130,11 +133,12 @@ export class IncomingMail {
     const { peer, own, runs } = queue;
     for (let run = runs[0]; run !== undefined; run = runs[0]) {
       do {
+        const { count } = run;
         if (!this.#put(peer, own, run)) return;
-        queue.frames -= 1;
+        queue.frames -= 1 + run.count - count;
       } while (run.next());
       runs.shift();
-      queue.bytes -= run.attachment?.length ?? 0;
+      queue.bytes -= run.bytes;
       this.#attachments.release(run.attachment);
     }
   }
@@ -177,7 +181,7 @@ export class IncomingMail {
     }
   }
 
-  /** False if there is no room for it now. */
+  /** False if there is no room for it now. Else repeats may have gone with it. */
   #put(peer: Peer, own: IdWords, frame: FrameReader): boolean {
     const behaviour = this.#thread.behaviourOf(own.low, own.high);
     if (behaviour < 0) return this.#refuse(peer, frame, 'ACTORS_EXITED', 'has ended');
@@ -192,7 +196,7 @@ export class IncomingMail {
     try {
       const isUnnamedTell = frame.kind === FrameKind.tell && frame.number === 0;
       if (isUnnamedTell && isPlain(message) && frame.attachment === undefined)
-        this.#writePlainTell(own, frame);
+        this.#writePlainTells(own, frame);
       else this.#write(peer, own, frame, message);
       return true;
     } catch (error) {
@@ -209,13 +213,16 @@ export class IncomingMail {
   }
 
   /** @throws as `#write` does, of which this is what the most frequent message needs */
-  #writePlainTell({ low, high }: IdWords, frame: FrameReader): void {
+  #writePlainTells(own: IdWords, frame: FrameReader): void {
     const thread = this.#thread;
-    const slot = thread.mail.open(low, high, frame.detail & MESSAGE_MASK, frame.payloadBytes);
+    const message = frame.detail & MESSAGE_MASK;
+    const slot = thread.mail.open(own.low, own.high, message, frame.payloadBytes);
     frame.copyPayload(thread.words, thread.payloadWord(slot));
-    if (thread.mail.send(low, slot)) return;
-    thread.mail.release(slot);
-    throw new ActorsError('ACTORS_EXITED', 'the actor has ended');
+    if (!thread.mail.send(own.low, slot)) {
+      thread.mail.release(slot);
+      throw new ActorsError('ACTORS_EXITED', 'the actor has ended');
+    }
+    this.#bursts.put(own, message, frame);
   }
 
   /** @throws ActorsError for want of room, or ACTORS_EXITED; nothing is taken then */
@@ -286,4 +293,8 @@ export class IncomingMail {
 
 function queueKey({ number }: Peer, { low, high }: IdWords): string {
   return `${number} ${idKey(low, high)}`;
+}
+
+function isBelow(queue: Queue, mark: Readonly<Record<keyof typeof PAUSE, number>>): boolean {
+  return queue.runs.length < mark.runs && queue.frames < mark.frames && queue.bytes < mark.bytes;
 }

@@ -30,14 +30,15 @@ import type { StandIns } from './stand-ins.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const {
-  message: MESSAGE, toLow: TO_LOW, toHigh: TO_HIGH, askThread: ASK_THREAD,
+  message: MESSAGE, toLow: TO_LOW, toHigh: TO_HIGH, askThread: ASK_THREAD, fromLow: FROM_LOW,
+  fromHigh: FROM_HIGH,
 } = MessageSlot.plain;
 const { mailboxHead, scheduled } = ActorBlock.plain;
 const { remoteStack } = ActorBlock.word;
 const MESSAGE_MASK = 0xffff;
 const NOTHING = new Uint8Array(0);
 /** What one stand-in sends before the next. */
-const BATCH = Object.freeze({ messages: 64, bytes: 2 ** 20 });
+const BATCH = Object.freeze({ messages: 256, bytes: 2 ** 20 });
 /** Batches of one step; then the links have their turn. */
 const STEP_BATCHES = 16;
 
@@ -51,6 +52,8 @@ export class OutgoingMail {
   /** Stand-ins whose mail waits (OUTGOING-1). */
   readonly #held = new Set<StandIn>();
   #lastAsk = 0;
+  /** Messages that the present batch may still have, with the one in hand. */
+  #left = 0;
 
   constructor({ thread, border, shapes, attachments }: MailParts, letters: Letters) {
     this.#thread = thread;
@@ -60,8 +63,9 @@ export class OutgoingMail {
     this.#attachments = attachments;
   }
 
-  /** Sends the mail of the stand-ins that are scheduled, or holds it back. */
-  step(standIns: StandIns): void {
+  /** Sends the mail of scheduled stand-ins, or holds it back. True if a waiter was called. */
+  step(standIns: StandIns): boolean {
+    let hasCalled = false;
     const { runQueue } = this.#thread.mail;
     for (const standIn of this.#held) {
       if (!isOpen(standIn)) continue;
@@ -70,12 +74,13 @@ export class OutgoingMail {
     }
     for (let batch = 0; batch < STEP_BATCHES; batch++) {
       const index = runQueue.pop();
-      if (index === 0) return;
+      if (index === 0) break;
       const standIn = standIns.at(index);
       if (standIn === undefined) continue;
-      if (this.#ship(standIn)) standIns.hasRoom(standIn);
-      else this.#held.add(standIn);
+      if (!this.#ship(standIn)) this.#held.add(standIn);
+      else if (standIns.callWaiter(standIn)) hasCalled = true;
     }
+    return hasCalled;
   }
 
   /** True if mail that was held back can go. */
@@ -102,7 +107,7 @@ export class OutgoingMail {
     if (!isOpen(standIn)) return false;
     const block = this.#thread.blockOf(standIn.index);
     let bytes = 0;
-    for (let sent = 0; sent < BATCH.messages && bytes < BATCH.bytes; sent++) {
+    for (this.#left = BATCH.messages; this.#left > 0 && bytes < BATCH.bytes; this.#left--) {
       if (words[block + mailboxHead] === 0 && words[block + remoteStack] !== 0) mail.refill(block);
       const slot = mail.take(block);
       if (slot === 0) break;
@@ -140,15 +145,28 @@ export class OutgoingMail {
       return;
     }
     const isAsk = words[at + ASK_THREAD] !== 0;
-    if (isAsk || !isPlain(message) || this.#letters.senderOf(peer, at).number !== 0) {
+    if (isAsk || !isPlain(message) || this.#letters.senderOf(peer, at).number !== 0)
       this.#sendAcrossBorder(standIn, actor, slot, message);
-      return;
+    else this.#sendPlainTells(standIn, actor, slot, message);
+  }
+
+  /** Sends a tell, and those behind it that differ in their fields alone. */
+  #sendPlainTells(standIn: StandIn, actor: IdWords, first: number, { bytes }: MessageShape): void {
+    const thread = this.#thread;
+    const { words, mail } = thread;
+    const { peer, index } = standIn;
+    const block = thread.blockOf(index);
+    const word = thread.payloadWord(first);
+    const detail = words[word - INLINE_WORD + MESSAGE] & MESSAGE_MASK;
+    const tell = { low: actor.low, high: actor.high, detail, words, word, bytes };
+    peer.sendPlainTell(tell);
+    for (; this.#left > 1 && words[block + mailboxHead] !== 0; this.#left--) {
+      tell.word = thread.payloadWord(words[block + mailboxHead]);
+      if (!isRepeat(words, tell.word - INLINE_WORD, word - INLINE_WORD)) break;
+      peer.repeat(tell);
+      thread.finish(mail.take(block));
     }
-    peer.sendPlainTell({
-      low: actor.low, high: actor.high, detail: header & MESSAGE_MASK,
-      words, word: at + INLINE_WORD, bytes: message.bytes,
-    });
-    thread.finish(slot);
+    thread.finish(first);
   }
 
   #sendAcrossBorder(standIn: StandIn, actor: IdWords, slot: number, message: MessageShape): void {
@@ -235,4 +253,12 @@ export class OutgoingMail {
 /** True if mail may go to the actor now. */
 function isOpen({ actor, isPaused, isMoving, peer }: StandIn): boolean {
   return actor !== undefined && !isPaused && !isMoving && peer.hasRoom;
+}
+
+/** True if the slots at two words have the same tell from one sender to one receiver. */
+function isRepeat(words: Int32Array, at: number, first: number): boolean {
+  return words[at + MESSAGE] === words[first + MESSAGE] && words[at + ASK_THREAD] === 0 &&
+    words[at + FROM_LOW] === words[first + FROM_LOW] &&
+    words[at + FROM_HIGH] === words[first + FROM_HIGH] &&
+    words[at + TO_LOW] === words[first + TO_LOW] && words[at + TO_HIGH] === words[first + TO_HIGH];
 }

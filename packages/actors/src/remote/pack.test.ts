@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { encodeFrame, FrameKind, FrameReader } from './frame.js';
 import type { Frame } from './frame.js';
-import { Pack } from './pack.js';
+import { Pack, unpack } from './pack.js';
 import type { PackTarget, Parcel } from './pack.js';
 
 class Target implements PackTarget {
@@ -90,4 +90,45 @@ test('a plain tell has the bytes of any other, whatever the pack held before', (
   reader.next();
   reader.copyPayload(words.fill(0), 2);
   expect([...words]).toEqual([0, 0, -2, 3]);
+});
+
+/** Packs of tells with the numbers from 0 on, all but the first sent as repeats. */
+function repeats(count: number): readonly Uint8Array[] {
+  const packs: Uint8Array[] = [];
+  const target = { push: ({ frames }: Parcel) => void packs.push(frames) };
+  const pack = new Pack();
+  const words = Int32Array.from({ length: count }, (_, number) => number);
+  const tell = { low: 5, high: 6, detail: 7, words, word: 0, bytes: 4 };
+  pack.addPlainTell(target, tell);
+  for (let word = 1; word < count; word++) pack.repeat(target, { ...tell, word });
+  pack.close();
+  return packs;
+}
+
+test('repeats take one word more than their fields, and each pack begins with a head', () => {
+  const packs = repeats(5_000);
+  expect(packs.map(({ length }) => length)).toEqual([32 + 8 * 4_092, 32 + 8 * 908]);
+  const target = new Target();
+  for (const frames of packs) target.push({ frames });
+  expect(target.packs.flat().map(({ kind, low, high, detail, payload }) =>
+    `${kind} ${low} ${high} ${detail} ${Buffer.from(payload).readInt32LE()}`))
+    .toEqual(Array.from({ length: 5_000 }, (_, number) => `${FrameKind.tell} 5 6 7 ${number}`));
+});
+
+test('a run may begin at a repeat', () => {
+  const reader = new FrameReader(repeats(4)[0] as Uint8Array);
+  expect([reader.next(), reader.next()]).toEqual([true, true]);
+  const { reader: run, frames } = reader.takeRun((attachment) => attachment);
+  expect([frames, run.low, run.detail, run.payload[0]]).toEqual([3, 5, 7, 1]);
+  expect([run.next(), run.next(), run.payload[0], run.next()]).toEqual([true, true, 3, false]);
+});
+
+test.each([
+  ['is cut', FrameKind.tell, 47, '7 bytes are no whole frame'],
+  ['follows no tell', FrameKind.ask, 48, '8 bytes are no whole frame'],
+])('a repeat that %s is told of', (_name, kind, length, message) => {
+  const frames = (repeats(2)[0] as Uint8Array).slice(0, length).fill(kind, 0, 1);
+  const seen: unknown[] = [];
+  unpack({ frames }, (frame) => seen.push(frame.kind), (error) => seen.push(error));
+  expect(seen).toEqual([kind, new RangeError(message)]);
 });

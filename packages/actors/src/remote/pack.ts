@@ -7,7 +7,8 @@
  */
 import { bytePool } from '@ganglion/runtime';
 import {
-  encodeFrame, frameBytes, FrameReader, HEAD_BYTES, writeFrame, writePlainTell,
+  encodeFrame, frameBytes, FrameReader, HEAD_BYTES, REPEAT_HEAD_BYTES, writeFrame, writePlainTell,
+  writeRepeat,
 } from './frame.js';
 import type { Frame, PlainTell } from './frame.js';
 
@@ -39,6 +40,10 @@ export class Pack {
   #end = 0;
   #target: PackTarget | undefined;
 
+  get isOpen(): boolean {
+    return this.#target !== undefined;
+  }
+
   /** Sends a frame, at the latest when the present callback is over. */
   add(target: PackTarget, kind: number, given: Partial<Frame>, attachment?: Uint8Array): void {
     const length = frameBytes(given);
@@ -53,6 +58,18 @@ export class Pack {
   /** The same for the most frequent frame. */
   addPlainTell(target: PackTarget, tell: PlainTell): void {
     writePlainTell(this.#view, this.#reserve(target, HEAD_BYTES + tell.bytes), tell);
+  }
+
+  /** Sends a tell with the head of the frame that was added last. */
+  repeat(target: PackTarget, tell: PlainTell): void {
+    const at = this.#end;
+    const end = at + REPEAT_HEAD_BYTES + tell.bytes;
+    if (target !== this.#target || end > PACK_BYTES) {
+      this.addPlainTell(target, tell);
+      return;
+    }
+    this.#end = end;
+    writeRepeat(this.#view, at, tell);
   }
 
   /** Where the next frame for a node is to be written. */
@@ -91,4 +108,5 @@ export function unpack(
       failed(error);
     }
   }
+  if (frame.bytesLeft > 0) failed(new RangeError(`${frame.bytesLeft} bytes are no whole frame`));
 }

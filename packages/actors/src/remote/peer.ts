@@ -104,6 +104,11 @@ export class Peer implements PackTarget {
     this.#pack.addPlainTell(this, tell);
   }
 
+  /** As `Pack.repeat`. */
+  repeat(tell: PlainTell): void {
+    this.#pack.repeat(this, tell);
+  }
+
   push(parcel: Parcel): void {
     this.#waiting.push(parcel);
     this.flush();

@@ -35,6 +35,11 @@ export class Peers {
     return (this.#all ??= [...this.#byId.values()]);
   }
 
+  /** True while frames wait for others to travel with them. */
+  get isPacking(): boolean {
+    return this.#parts.pack.isOpen;
+  }
+
   /** Sends what waits for others to travel with it. */
   flush(): void {
     this.#parts.pack.close();

@@ -70,15 +70,16 @@ export class StandIns {
     return standIn;
   }
 
-  /** Mail of a stand-in has gone: wakes the thread that waits for room (WAITING-2). */
-  hasRoom(standIn: StandIn): void {
+  /** Mail of a stand-in has gone: wakes a thread that waits for room (WAITING-2), and says so. */
+  callWaiter(standIn: StandIn): boolean {
     const { words, mail, memory } = this.#thread;
     const waiter = this.#waiterOf(standIn);
-    if (words[waiter] === 0) return;
+    if (words[waiter] === 0) return false;
     // With half of the room: a wake-up costs more than many messages.
     const block = this.#thread.blockOf(standIn.index);
-    if (Atomics.load(words, block + word.remoteDebt) > memory.mailboxCapacity / 4) return;
+    if (Atomics.load(words, block + word.remoteDebt) > memory.mailboxCapacity / 4) return false;
     mail.notices.wake(Atomics.exchange(words, waiter, 0));
+    return true;
   }
 
   #waiterOf({ index }: StandIn): number {
@@ -144,6 +145,13 @@ export class StandIns {
     const heap = memory.heapWordOf(standIn.index);
     Atomics.store(words, heap + StandInHeap.word.high, high);
     Atomics.store(words, heap + StandInHeap.word.low, low);
+  }
+
+  /** Passes exit signals on, at once or when the actor is known. */
+  signal(standIn: StandIn, bits: number): void {
+    const { actor, peer } = standIn;
+    if (actor !== undefined) peer.send(FrameKind.signal, { ...actor, detail: bits });
+    else standIn.exits |= bits;
   }
 
   /** An exit of an actor that may start again. */

@@ -24,6 +24,7 @@ import type {
   SlotPool,
 } from '@ganglion/memory';
 import type { ArenaMemory } from '@ganglion/memory/contract';
+import type { EncodedParts } from '@ganglion/runtime/contract';
 import { ActorIndices, indexSections } from './actor-indices.js';
 import type { IndexSection } from './actor-indices.js';
 import { ActorsError } from './errors.js';
@@ -223,10 +224,13 @@ export class ThreadHeap {
 
   /** Copies bytes into a new block. @throws ActorsError ACTORS_HEAP_EXHAUSTED */
   store(source: Uint8Array): number {
-    const block = this.allocate(source.length);
-    const at = this.blocks.byteOffset(block);
-    // V8's `set` copies byte by byte into shared memory: 1,000 µs for a MiB, this takes 50.
-    this.bytes.fill(source, at, at + source.length);
+    return this.gather({ parts: [source], length: source.length });
+  }
+
+  /** The same of bytes in parts. */
+  gather({ parts, length }: EncodedParts): number {
+    const block = this.allocate(length);
+    copyParts(parts, this.bytes, this.blocks.byteOffset(block));
     return block;
   }
 
@@ -275,4 +279,11 @@ export class ThreadHeap {
   free(block: number, generation: number = this.blocks.generation(block)): void {
     this.end.free(block, generation);
   }
+}
+
+/** Copies parts one behind the other. */
+export function copyParts(parts: readonly Uint8Array[], target: Buffer, start: number): void {
+  let at = start;
+  // V8's `set` copies shared memory byte by byte: 1,000 µs for a MiB, this takes 50.
+  for (const part of parts) target.fill(part, at, (at += part.length));
 }

@@ -13,7 +13,7 @@ import type { AnyBehaviour } from './contract/behaviour.js';
 import { BehaviourDirectory } from './behaviour-directory.js';
 import { DeadLetters } from './dead-letters.js';
 import { DropCounts } from './drop-counts.js';
-import { ActorsError, textOf } from './errors.js';
+import { ActorsError } from './errors.js';
 import type { TargetObject } from './generated/senders.js';
 import type { ActorId } from './contract/ref.js';
 import { ActorBlock, MessageSlot, SystemBlock, ThreadBlock } from './layouts.js';
@@ -42,7 +42,7 @@ import { UnknownBehaviours } from './unknown-behaviours.js';
 import { handleLetter } from './returned-letters.js';
 import { endUnanswered, readReply, refuseRequest, sendReply } from './reply.js';
 import { valueCodec } from './value-codec.js';
-import { dropPayload, readValue, writeValue } from './value-message.js';
+import { dropPayload, readValue, unsendable, writeValue } from './value-message.js';
 import { WaitingTells } from './waiting-tells.js';
 import type { Placement } from './worker-threads.js';
 
@@ -205,11 +205,7 @@ export class ActorThread implements ProgramScope, RefHome {
     try {
       return this.codec.encodeView(given);
     } catch (cause) {
-      throw new ActorsError(
-        'ACTORS_VALUE_INVALID',
-        `a value for ${subject()} cannot be sent: ${textOf(cause)}`,
-        { cause },
-      );
+      throw unsendable(subject(), cause);
     }
   }
 

@@ -2,6 +2,8 @@
  * Untyped values as messages: encoded into the slot, or into a block that the slot names. Those by
  * reference are in references.ts.
  */
+import type { EncodedParts } from '@ganglion/runtime/contract';
+import { ActorsError, textOf } from './errors.js';
 import { MessageSlot, ZeroCopyPayload } from './layouts.js';
 import { INLINE_BYTES } from './limits.js';
 import { BY_REFERENCE, HOLDS_REFS, payloadKind, PayloadKind } from './phases.js';
@@ -16,6 +18,21 @@ const { pointer, generation, length: LENGTH } = ZeroCopyPayload.plain;
 /** Takes a slot; `kind` are the bits of the payload in the message's word. */
 export type OpenSlot = (kind: number, payloadBytes: number) => number;
 
+/** Says that the codec has refused a value. */
+export function unsendable(subject: string, cause: unknown): ActorsError {
+  const text = `a value for ${subject} cannot be sent: ${textOf(cause)}`;
+  return new ActorsError('ACTORS_VALUE_INVALID', text, { cause });
+}
+
+/** A value for an actor, as `Codec.encodeParts` has it. @throws ActorsError ACTORS_VALUE_INVALID */
+export function encodeFor(thread: ActorThread, low: number, given: unknown): EncodedParts {
+  try {
+    return thread.codec.encodeParts(given);
+  } catch (cause) {
+    throw unsendable(thread.describe(low), cause);
+  }
+}
+
 /**
  * Encodes a value for an actor and writes it into the slot that `open` takes. Nothing is left if
  * one of them throws. @throws ActorsError ACTORS_VALUE_INVALID, ACTORS_HEAP_EXHAUSTED
@@ -27,7 +44,7 @@ export function writeValue(
   open: OpenSlot,
 ): number {
   const before = thread.refsEncoded;
-  const encoded = thread.encode(given, () => thread.describe(low));
+  const encoded = encodeFor(thread, low, given);
   return writeEncoded(thread, encoded, thread.refsEncoded === before ? 0 : HOLDS_REFS, open);
 }
 
@@ -37,16 +54,16 @@ export function writeValue(
  */
 export function writeEncoded(
   thread: ActorThread,
-  encoded: Uint8Array,
+  encoded: EncodedParts,
   holds: number,
   open: OpenSlot,
 ): number {
   if (encoded.length <= INLINE_BYTES) {
     const slot = open(holds, encoded.length);
-    thread.bytes.set(encoded, thread.payloadWord(slot) * 4);
+    thread.bytes.set(encoded.parts[0], thread.payloadWord(slot) * 4);
     return slot;
   }
-  const block = thread.heap.store(encoded);
+  const block = thread.heap.gather(encoded);
   let slot: number;
   try {
     slot = open(holds | (PayloadKind.zeroCopy << KIND_SHIFT), encoded.length);

@@ -20,11 +20,11 @@ import type { TellWaitOptions } from './contract/messages.js';
 import { ActorsError } from './errors.js';
 import { ActorBlock, StandInHeap } from './layouts.js';
 import { MAX_PENDING_ASKS } from './limits.js';
-import { isOverLimit } from './memory.js';
+import { copyParts, isOverLimit } from './memory.js';
 import { CONTROL_THREAD, HOLDS_REFS } from './phases.js';
 import type { CompiledMessage } from './program.js';
 import type { ActorThread } from './thread.js';
-import { writeEncoded } from './value-message.js';
+import { encodeFor, writeEncoded } from './value-message.js';
 
 /** Defaults of `ref.tellWait`. */
 export const tellWaitDefaults: Required<TellWaitOptions> = Object.freeze({ timeoutMs: 5_000 });
@@ -74,7 +74,7 @@ export class WaitingTells {
   #pauseMs = PAUSE_MIN_MS;
   #stopped: (() => ActorsError) | undefined;
   /** Had the last copy that was sent, and has the next: fresh memory costs more than a copy. */
-  #spare: Uint8Array | undefined;
+  #spare: Buffer | undefined;
 
   constructor(thread: ActorThread) {
     this.#thread = thread;
@@ -209,10 +209,10 @@ export class WaitingTells {
       return () => tell(low, high, copy);
     }
     const before = thread.refsEncoded;
-    const view = thread.encode(payload, () => thread.describe(low));
-    const memory = this.#takeSpare(view.length);
-    memory.set(view);
-    const encoded = memory.subarray(0, view.length);
+    const { parts, length } = encodeFor(thread, low, payload);
+    const memory = this.#takeSpare(length);
+    copyParts(parts, memory, 0);
+    const encoded = { parts: [memory.subarray(0, length)], length };
     const holds = thread.refsEncoded === before ? 0 : HOLDS_REFS;
     const open = (kind: number, bytes: number): number =>
       thread.mail.open(low, high, index | kind, bytes);
@@ -222,10 +222,10 @@ export class WaitingTells {
     };
   }
 
-  #takeSpare(length: number): Uint8Array {
+  #takeSpare(length: number): Buffer {
     const spare = this.#spare;
     this.#spare = undefined;
-    return spare !== undefined && spare.length >= length ? spare : new Uint8Array(length);
+    return spare !== undefined && spare.length >= length ? spare : Buffer.alloc(length);
   }
 
   /** True if the waiter is settled. */

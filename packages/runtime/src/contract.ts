@@ -176,6 +176,8 @@ export interface Codec {
   encode(value: unknown): Uint8Array;
   /** The same, in memory that the next call of any codec on this thread writes to. */
   encodeView(value: unknown): Uint8Array;
+  /** As `encodeView`, but a typed array of 64 KiB or more may be a part, without a copy. */
+  encodeParts(value: unknown): EncodedParts;
   /**
    * The decoded value shares no memory with `bytes`.
    * @throws RuntimeError RUNTIME_CODEC_LIMIT, or RUNTIME_CODEC_MALFORMED for bytes that `encode`
@@ -192,6 +194,13 @@ export interface Codec {
    * its payload. @throws what `decode` throws
    */
   check(bytes: Uint8Array): void;
+}
+
+/** The bytes of a value, in parts that follow each other. */
+export interface EncodedParts {
+  readonly parts: readonly Uint8Array[];
+  /** Bytes of all. */
+  readonly length: number;
 }
 
 /**

@@ -56,7 +56,7 @@ export const PROTOTYPE_KEYS: readonly string[] = Object.freeze([
   '__proto__', 'constructor', 'prototype',
 ]);
 
-/** The one class that is registered with msgpackr: a value with its code. */
+/** A value with its code. */
 export class Tagged {
   readonly code: number;
   readonly payload: unknown;
@@ -64,5 +64,20 @@ export class Tagged {
   constructor(code: number, payload: unknown) {
     this.code = code;
     this.payload = payload;
+  }
+}
+
+/** A large typed array of which only the head is written: its elements stay where they are. */
+export class Gap {
+  /** Index in TYPED_ARRAYS. */
+  readonly kind: number;
+  readonly bytes: Uint8Array;
+  /** Where the head was written, and where it ends there. */
+  buffer: ArrayBufferLike | undefined;
+  at = 0;
+
+  constructor(kind: number, { buffer, byteOffset, byteLength }: ArrayBufferView) {
+    this.kind = kind;
+    this.bytes = new Uint8Array(buffer, byteOffset, byteLength);
   }
 }

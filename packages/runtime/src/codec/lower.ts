@@ -8,13 +8,16 @@
  */
 import type { CodecExtension } from '../contract.js';
 import { RuntimeError } from '../errors.js';
-import { PROTOTYPE_KEYS, TAG, Tagged, TYPED_ARRAYS } from './format.js';
+import { Gap, PROTOTYPE_KEYS, TAG, Tagged, TYPED_ARRAYS } from './format.js';
 import type { CodecOptions } from './options.js';
 
 /** Extensions of one codec, by the prototype of their class. */
 export type ExtensionsByPrototype = ReadonlyMap<object, CodecExtension>;
 
-const ARRAY_PROTOTYPES: ReadonlySet<unknown> = new Set(TYPED_ARRAYS.map((type) => type.prototype));
+const ARRAY_KINDS: ReadonlyMap<unknown, number> =
+  new Map(TYPED_ARRAYS.map((type, kind) => [type.prototype, kind]));
+/** From here on an array's length is written in 32 bits. */
+const GAP_BYTES_MIN = 65_536;
 const BYTE_ORDER_MARK = 0xfeff;
 
 function unsupported(what: string): RuntimeError {
@@ -25,9 +28,12 @@ function unsupported(what: string): RuntimeError {
 export class Lowering {
   readonly #limits: Required<CodecOptions>;
   readonly #extensions: ExtensionsByPrototype;
+  readonly #gaps: Gap[] | undefined;
   #bytes = 0;
 
-  constructor(limits: Required<CodecOptions>, extensions: ExtensionsByPrototype) {
+  /** @param gaps if given, large arrays become gaps and are added to it, in order */
+  constructor(limits: Required<CodecOptions>, extensions: ExtensionsByPrototype, gaps?: Gap[]) {
+    this.#gaps = gaps;
     this.#limits = limits;
     this.#extensions = extensions;
   }
@@ -100,11 +106,21 @@ export class Lowering {
       this.#take(4);
       return value;
     }
-    if (ARRAY_PROTOTYPES.has(prototype) || prototype === DataView.prototype) {
+    const kind = ARRAY_KINDS.get(prototype);
+    if (kind !== undefined) return this.#typedArray(value as ArrayBufferView, kind);
+    if (prototype === DataView.prototype) {
       this.#take(4 + (value as ArrayBufferView).byteLength);
       return value;
     }
     return this.#instance(value, prototype as object, depth);
+  }
+
+  #typedArray(array: ArrayBufferView, kind: number): unknown {
+    this.#take(4 + array.byteLength);
+    if (this.#gaps === undefined || array.byteLength < GAP_BYTES_MIN) return array;
+    const gap = new Gap(kind, array);
+    this.#gaps.push(gap);
+    return gap;
   }
 
   #array(array: readonly unknown[], depth: number): readonly unknown[] {
@@ -153,8 +169,8 @@ export class Lowering {
       return instance;
     }
     if (instance instanceof Uint8Array && Buffer.isBuffer(instance)) {
-      this.#take(4 + instance.byteLength);
-      return new Uint8Array(instance.buffer, instance.byteOffset, instance.byteLength);
+      const { buffer, byteOffset, byteLength } = instance;
+      return this.#object(new Uint8Array(buffer, byteOffset, byteLength), depth);
     }
     let type: object | null = prototype;
     while (type !== null) {

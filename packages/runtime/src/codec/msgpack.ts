@@ -1,16 +1,16 @@
 /**
  * The codec for untyped values, over msgpackr.
  *
- * msgpackr keeps extensions in tables of the module, shared by all of its instances. One class of
- * ours is registered there, once; which classes a codec carries is looked up in the codec that is
+ * msgpackr keeps extensions in tables of the module, shared by all of its instances. Two classes of
+ * ours are registered there, once; which classes a codec carries is looked up in the codec that is
  * decoding, so no codec sees another's extensions.
  */
 import { addExtension, Packr, RESET_BUFFER_MODE } from 'msgpackr';
 
-import type { Codec, CodecExtension } from '../contract.js';
+import type { Codec, CodecExtension, EncodedParts } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import { WireCheck } from './check.js';
-import { BUFFERS, EXTENSION, TAG, Tagged, TYPED_ARRAYS } from './format.js';
+import { BUFFERS, EXTENSION, Gap, TAG, Tagged, TYPED_ARRAYS } from './format.js';
 import { Lowering } from './lower.js';
 import { resolveCodecOptions } from './options.js';
 import type { CodecOptions } from './options.js';
@@ -81,7 +81,23 @@ function raiseArray(data: Uint8Array): unknown {
   return kind === BUFFERS.dataView ? new DataView(buffer) : buffer;
 }
 
-addExtension({ type: EXTENSION.bytes, unpack: raiseArray });
+/** What msgpackr gives the writer of an extension, and its types leave out. */
+type Reserve = (bytes: number) => { readonly targetView: DataView; readonly position: number };
+
+/** MessagePack's ext 32: this token, a length and a type. Then comes the array's kind. */
+const GAP_HEAD = Object.freeze({ token: 0xc9, bytes: 7 });
+
+function writeGap(gap: Gap, reserve: Reserve): void {
+  const { targetView, position } = reserve(GAP_HEAD.bytes);
+  targetView.setUint8(position, GAP_HEAD.token);
+  targetView.setUint32(position + 1, 1 + gap.bytes.length);
+  targetView.setUint8(position + 5, EXTENSION.bytes);
+  targetView.setUint8(position + 6, gap.kind);
+  gap.buffer = targetView.buffer;
+  gap.at = targetView.byteOffset + position + GAP_HEAD.bytes;
+}
+
+addExtension({ Class: Gap, type: EXTENSION.bytes, pack: writeGap as never, unpack: raiseArray });
 
 class MsgpackCodec implements Codec {
   readonly #options: Required<CodecOptions>;
@@ -109,7 +125,33 @@ class MsgpackCodec implements Codec {
   }
 
   encodeView(value: unknown): Uint8Array {
-    const lowered = new Lowering(this.#options, this.#byPrototype).lower(value, 0);
+    return this.#write(value, undefined);
+  }
+
+  encodeParts(value: unknown): EncodedParts {
+    const gaps: Gap[] = [];
+    const written = this.#write(value, gaps);
+    let { length } = written;
+    if (gaps.length === 0) return { parts: [written], length };
+    if (gaps[0]?.buffer !== written.buffer) {
+      // msgpackr has moved to a larger buffer meanwhile, and to another place in it.
+      const whole = this.encodeView(value);
+      return { parts: [whole], length: whole.length };
+    }
+    const parts: Uint8Array[] = [];
+    let from = 0;
+    for (const { at, bytes } of gaps) {
+      parts.push(written.subarray(from, at - written.byteOffset), bytes);
+      length += bytes.length;
+      from = at - written.byteOffset;
+    }
+    if (from < written.length) parts.push(written.subarray(from));
+    this.#checkSize(length);
+    return { parts, length };
+  }
+
+  #write(value: unknown, gaps: Gap[] | undefined): Uint8Array {
+    const lowered = new Lowering(this.#options, this.#byPrototype, gaps).lower(value, 0);
     const packed = this.#packr.pack(lowered, RESET_BUFFER_MODE);
     this.#checkSize(packed.length);
     return new Uint8Array(packed.buffer, packed.byteOffset, packed.length);

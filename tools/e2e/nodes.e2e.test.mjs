@@ -31,6 +31,7 @@ test('APP_NODE_ENDED: three commands make a cluster; one leaves, one is frozen o
   writeFileSync(place.path('settings', 'b.json'), JSON.stringify({ join: [first] }));
   const b = await start('b', second, '--config', place.path('settings', 'b.json'));
   await b.waitForOutput('stdout', 'in the book: a, b\n');
+  await b.waitForOutput('stdout', 'it takes three nodes to survive the loss of any one\n');
   const c = await start('c', third, '--join', first);
   await c.waitForOutput('stdout', 'in the book: a, b, c\n');
 

@@ -14,6 +14,7 @@ export { etcdDefaults } from './etcd/options.js';
 export type { EtcdOptions, EtcdTls } from './etcd/options.js';
 export type { LinkRefusal } from './links/arrivals.js';
 export type { PortRefusal } from './links/hello.js';
+export type { PortFault } from './links/visitor.js';
 export { linksDefaults } from './links/links-options.js';
 export type { LinksOptions } from './links/links-options.js';
 export { links } from './links/links.js';

@@ -4,6 +4,7 @@
  */
 import { RuntimeError } from '@ganglion/runtime';
 import type { Clock, Connection, Listener, Transport } from '@ganglion/runtime/contract';
+import type { ServiceHandler } from './links/visitor.js';
 
 export interface MessageLinksParts<Message> {
   readonly transport: Transport;
@@ -49,12 +50,21 @@ export class MessageLinks<Message> {
   async listen(address: string): Promise<void> {
     this.#listener = await this.#parts.transport.listen(address, (connection) => {
       this.#accepted.add(connection);
-      return {
-        onFrame: (frame) => this.#take(frame, connection),
+      let isMalformed = false;
+      const handler: ServiceHandler = {
+        get isMalformed() {
+          return isMalformed;
+        },
+        onFrame: (frame) => {
+          if (isMalformed || this.#take(frame)) return;
+          isMalformed = true;
+          connection.close();
+        },
         onClose: () => {
           this.#accepted.delete(connection);
         },
       };
+      return handler;
     });
   }
 
@@ -132,15 +142,16 @@ export class MessageLinks<Message> {
     );
   }
 
-  #take(frame: Uint8Array, connection: Connection): void {
+  /** False for a frame that is no message. */
+  #take(frame: Uint8Array): boolean {
     let message: Message;
     try {
       message = this.#parts.decode(frame);
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
-      connection.close();
-      return;
+      return false;
     }
     this.#parts.receive(message);
+    return true;
   }
 }

@@ -56,7 +56,9 @@ function linesOf(file: string): readonly string[] {
   try {
     given = JSON.parse(readFileSync(file, 'utf8'));
   } catch (error) {
-    throw usage(`--config ${file} cannot be read: ${textOf(error)}`);
+    // The parser quotes the text, which may be a secret.
+    const why = error instanceof SyntaxError ? 'it is not JSON' : textOf(error);
+    throw usage(`--config ${file} cannot be read: ${why}`);
   }
   if (typeof given !== 'object' || given === null || Array.isArray(given)) {
     throw usage(`--config ${file} must hold an object with options by name`);

@@ -10,6 +10,9 @@ import type { NodeArguments } from './node-arguments.js';
 import { ExitStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 
+/** CLUSTER-C5. */
+const TOO_FEW = 'it takes three nodes to survive the loss of any one';
+
 /** What a node's script exports. */
 type Start = (system: ActorSystem, id: string) => unknown;
 
@@ -65,6 +68,7 @@ export async function runNode(
   const stop = interrupted(end.signal);
   const { id, cluster, listen } = options;
   terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
+  if (system.nodes().length < 2) terminal.labelled('cluster', TOO_FEW, 'yellow');
   try {
     await start?.(system, id);
     await stop;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
+import { parseNodeArguments } from '../cli/node-arguments.js';
 import { placeOf } from './options.js';
 import type { NodeOptions } from './options.js';
 import { transportOf } from './transport.js';
@@ -37,4 +38,16 @@ it('a secret that is short or not there is refused, and not shown', async () => 
   expect(String(refused)).not.toContain('short,');
   await expect(transportOf(placeOf(node('tcp://127.0.0.1:1', `${secret}s`))))
     .rejects.toThrow('the secret file cannot be read');
+});
+
+it('a secret that a Unix socket would not ask for is refused', async () => {
+  const secret = join(folder, 'secret');
+  writeFileSync(secret, 'a secret of many bytes');
+  await expect(transportOf(placeOf(node('unix:/x', secret)))).rejects.toThrow('takes no secret');
+});
+
+it('a secret that is given as the configuration is not shown', () => {
+  const secret = join(folder, 'secret');
+  writeFileSync(secret, 'a secret of many bytes');
+  expect(() => parseNodeArguments(['node', '--config', secret])).toThrow(/read: it is not JSON$/);
 });

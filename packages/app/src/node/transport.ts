@@ -10,8 +10,10 @@ import type { NodePlace } from './options.js';
 
 type Create = (security: Security | undefined) => Transport;
 
-/** A socket file has its folder's permissions. */
-const unix: Create = () => unixTransport();
+const unix: Create = (security) => {
+  if (security === undefined) return unixTransport();
+  throw invalid('a Unix socket takes no secret: who may write to its file may connect');
+};
 const tcp: Create = (security) => tcpTransport(security && { security });
 const ws: Create = (security) => wsTransport(security && { security });
 

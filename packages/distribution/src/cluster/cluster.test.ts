@@ -1,4 +1,4 @@
-import { seededRandom } from '@ganglion/runtime';
+import { memoryStorage, seededRandom } from '@ganglion/runtime';
 import { describe, expect, it, vi } from 'vitest';
 import type { ClusterOperation, Consensus } from '../contract.js';
 import { FailingStorage } from '../fixtures/failing-storage.js';
@@ -92,7 +92,7 @@ describe('CLUSTER-C1: a cluster is born once', () => {
     const { machines, nodes: [a] } = await started(['a', 'b']);
     // It depends on which of them answers first.
     await expect(machines.pass(machines.join('b', {}, 'c'))).rejects.toThrow(
-      /^(it has the id of this node, b,|the id b belongs to .*:) (and )?each node needs its own/);
+      /(: it has the id of this node, b,|^the id b belongs to .*:) (and )?each node needs its own/);
     expect(a?.nodes()).toMatchObject([{ id: 'a' }, { id: 'b', address: 'b', number: 2 }]);
   });
 
@@ -100,7 +100,7 @@ describe('CLUSTER-C1: a cluster is born once', () => {
     const { machines } = await started(['a']);
     await expect(machines.pass(machines.join('b', { cluster: 'farm' }))).rejects.toMatchObject({
       code: 'DISTRIBUTION_CLUSTER_DIFFERS',
-      message: 'it belongs to the cluster shop, this node to farm',
+      message: 'cannot connect to a: it belongs to the cluster shop, this node to farm',
     });
   });
 });
@@ -114,12 +114,26 @@ describe('a node that finds nobody says so in time', () => {
   ])('%j', async (options, message) => {
     const machines = new ClusterMachines(options);
     await expect(machines.pass(machines.join('a'))).rejects.toMatchObject({
-      code: 'DISTRIBUTION_CLUSTER_UNREACHABLE', message,
+      code: 'DISTRIBUTION_CLUSTER_UNREACHABLE',
+      message: expect.stringMatching(`^${message}; last: .* [bc]\\b`) as string,
     });
   });
 });
 
 describe('CLUSTER-C3: a node that starts again', () => {
+  it('without its log is refused: it would vote twice, or found its cluster anew', async () => {
+    const machines = new ClusterMachines();
+    const options = { bootstrap: true, storage: memoryStorage() };
+    await machines.pass((await machines.pass(machines.join('a', options))).stop());
+    await machines.crash('a');
+    await options.storage.remove('raft/log-0');
+    await expect(machines.pass(machines.join('a', options))).rejects.toMatchObject({
+      code: 'DISTRIBUTION_NODE_CORRUPT',
+      message: 'the storage memory is that of a member and has no raft/log-*: restore it, or ' +
+        'join with an empty one',
+    });
+  });
+
   it('is the same member under another number', async () => {
     const { machines, nodes: [a] } = await started(['a', 'b', 'c']);
     await machines.crash('b');

@@ -13,6 +13,7 @@ import { NodeDisk } from './node-disk.js';
 import type { ClusterOptions, ResolvedClusterOptions } from './options.js';
 import { foundersOf, resolveClusterOptions } from './options.js';
 import { boundByQuorum } from './quorum-bound.js';
+import { requireRaftLog } from './registry-log.js';
 import type { ClusterEvent, ClusterMember } from './roll.js';
 import { SeedList } from './seed-list.js';
 
@@ -93,6 +94,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const endMs = clock.monotonicMs() + options.joinMs;
   const disk = await NodeDisk.open(options);
   ends.add(() => disk.close());
+  if (options.consensus === undefined) await requireRaftLog(storage);
   const { transport, cluster, bootstrap } = options;
   const clusterId = (): string | undefined => disk.record.clusterId || undefined;
   const port = await openPort({

@@ -6,7 +6,7 @@
  *   no cluster, or cannot be reached; not while a member without a leader says that it has one.
  */
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
-import { DistributionError } from '../errors.js';
+import { DistributionError, textOf } from '../errors.js';
 import type { ClusterMessage, RegistrySnapshot } from './messages.js';
 import type { NodeDisk } from './node-disk.js';
 import { drawToken } from './node-disk.js';
@@ -40,6 +40,8 @@ export class Entrance {
   readonly #settled = new Set<string>();
   #joined: { readonly cluster: string; readonly snapshot: RegistrySnapshot } | undefined;
   #error: Error | undefined;
+  /** Why the last connection could not be made, as the end of a sentence. */
+  #failure = '';
   /** Of earlier nodes with this id. */
   #earlierStarts = 0;
   /** There is a cluster that cannot decide. */
@@ -102,9 +104,11 @@ export class Entrance {
   /** No connection could be made. */
   failed(address: string, error: unknown): void {
     this.#settled.add(address);
+    this.#failure = `; last: ${textOf(error)}`;
     const cause = error instanceof Error ? error.cause : undefined;
     // A port that refuses this node says what an operator must correct.
-    if (cause instanceof DistributionError) this.#error = cause;
+    if (cause instanceof DistributionError)
+      this.#error = new DistributionError(cause.code, textOf(error));
   }
 
   #ask(): void {
@@ -154,6 +158,6 @@ export class Entrance {
       ? `${met} of the ${founders} nodes that are to found the cluster ${cluster} have met`
       : `no member of the cluster ${cluster} has answered`;
     return new DistributionError('DISTRIBUTION_CLUSTER_UNREACHABLE',
-      `${what} within ${joinMs} ms; asked: ${seedList.account}`);
+      `${what} within ${joinMs} ms; asked: ${seedList.account}${this.#failure}`);
   }
 }

@@ -53,9 +53,9 @@ describe('REGISTRY-LOG-1', () => {
   });
 });
 
-it('a copy that holds something else is refused', async () => {
+it.each([0x93, 0xc1])('a copy that holds something else is refused: %i', async (first) => {
   const storage = memoryStorage();
-  await storage.replace('cluster/registry', Uint8Array.of(0x93, 1, 2, 3));
+  await storage.replace('cluster/registry', Uint8Array.of(first, 1, 2, 3));
   await expect(new RegistryLog(storage, () => undefined).load()).rejects.toMatchObject({
     code: 'DISTRIBUTION_NODE_CORRUPT',
     message: 'cluster/registry in the storage memory is not what a node writes',

@@ -16,6 +16,7 @@ import type { RegistryChange, RegistryCommand } from './registry.js';
 import { tagged, untagged } from './topic.js';
 
 const FILE = 'cluster/registry';
+const RAFT_LOGS = 'raft/log-';
 const TOPIC = 'cluster';
 /** Commands, and their bytes, after which the copy is renewed; the log keeps many times as many. */
 const SAVE_EVERY = 1_024;
@@ -31,14 +32,30 @@ export function encodeCommand(command: RegistryCommand): Uint8Array {
 /** What a command says about members; undefined if it is another's, or of a form unknown here. */
 function decodeCommand(bytes: Uint8Array): RegistryCommand | undefined {
   const own = untagged(TOPIC, bytes);
-  if (own === undefined) return undefined;
+  const command = own && decode(own);
+  return isRegistryCommand(command) ? command : undefined;
+}
+
+/** Undefined for bytes that are no value. */
+function decode(bytes: Uint8Array): unknown {
   try {
-    const command = codec.decode(own);
-    return isRegistryCommand(command) ? command : undefined;
+    return codec.decode(bytes);
   } catch (error) {
     if (!(error instanceof RuntimeError)) throw error;
     return undefined;
   }
+}
+
+/**
+ * A node with a copy has had a log. Without it, it would vote twice in a term, or found its cluster
+ * a second time. @throws DistributionError DISTRIBUTION_NODE_CORRUPT
+ */
+export async function requireRaftLog(storage: Storage): Promise<void> {
+  const [copies, logs] = await Promise.all([storage.list(FILE), storage.list(RAFT_LOGS)]);
+  if (copies.length === 0 || logs.length > 0) return;
+  throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
+    `the storage ${storage.place} is that of a member and has no ${RAFT_LOGS}*: restore it, or ` +
+    'join with an empty one');
 }
 
 /** See the file's header. */
@@ -93,7 +110,7 @@ export class RegistryLog {
   async load(): Promise<void> {
     const bytes = await this.#storage.read(FILE);
     if (bytes === undefined) return;
-    const snapshot = codec.decode(bytes);
+    const snapshot = decode(bytes);
     if (!isRegistrySnapshot(snapshot)) {
       throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
         `${FILE} in the storage ${this.#storage.place} is not what a node writes`);

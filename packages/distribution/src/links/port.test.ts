@@ -4,6 +4,7 @@ import { virtualTime } from '@ganglion/runtime/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Consensus } from '../contract.js';
 import { RaftMembers } from '../fixtures/raft-members.js';
+import { MessageLinks } from '../message-links.js';
 import type { PortOptions } from './port-options.js';
 import type { Port } from './port.js';
 import { openPort } from './port.js';
@@ -11,7 +12,7 @@ import { openPort } from './port.js';
 const NOBODY: ConnectionHandler = { onFrame: () => undefined, onClose: () => undefined };
 
 function helloOf(fields: unknown): Uint8Array {
-  return Uint8Array.from([0x47, 0x4c, 1, ...msgpackCodec().encode(fields)]);
+  return Uint8Array.from([0x47, 0x4c, 2, ...msgpackCodec().encode(fields)]);
 }
 
 function scene() {
@@ -99,10 +100,10 @@ describe('a port', () => {
   it.each([
     ['an empty frame', new Uint8Array(), 'malformed', 1],
     ['another protocol', new TextEncoder().encode('GET / HTTP/1.1'), 'malformed', 1],
-    ['no fields', Uint8Array.from([0x47, 0x4c, 1]), 'malformed', 1],
+    ['no fields', Uint8Array.from([0x47, 0x4c, 2]), 'malformed', 1],
     ['fields of other types', helloOf([1, 2, 3, 4, 5]), 'malformed', 1],
     ['too few fields', helloOf(['farm', '', 'b']), 'malformed', 1],
-    ['another version', Uint8Array.from([0x47, 0x4c, 2, 7]), 'version', 2],
+    ['another version', Uint8Array.from([0x47, 0x4c, 1, 7]), 'version', 2],
   ])('closes a connection that begins with %s', async (_name, hello, reason, number) => {
     const { network, open, pass } = scene();
     const port = await open('a');
@@ -116,6 +117,24 @@ describe('a port', () => {
     expect(await pass(closed)).toBeUndefined();
     expect(frames.map(([first]) => first)).toEqual([number]);
     expect(port.refusals).toMatchObject({ [reason]: 1 });
+  });
+
+  it('counts why connections of a service ended, and takes nothing after a bad frame', async () => {
+    const { network, time, open, pass } = scene();
+    const port = await open('a', { transport: memoryTransport({ network, frameBytesMax: 100 }) });
+    const [codec, received] = [msgpackCodec(), [] as unknown[]];
+    await new MessageLinks({
+      transport: port.service('s'), clock: time.clock, addressOf: () => undefined,
+      encode: (message) => codec.encode(message), decode: (frame) => codec.decode(frame),
+      receive: (message) => received.push(message),
+    }).listen('a');
+    const other = await open('b');
+    for (const bad of [Uint8Array.of(0xc1), new Uint8Array(101)]) {
+      const connection = await pass(other.service('s').connect('a', NOBODY));
+      for (const frame of [Uint8Array.of(1), bad, Uint8Array.of(2)]) connection.send(frame);
+    }
+    await expect.poll(() => port.faults).toEqual({ malformed: 1, oversized: 1, lost: 0 });
+    expect(received).toEqual([1, 1]);
   });
 
   it('closes a connection that says nothing, and one that is not answered', async () => {
@@ -143,7 +162,7 @@ describe('a port', () => {
     });
     await expect(pass((await open('a')).service('s').connect('new', NOBODY))).rejects
       .toMatchObject({
-        message: 'cannot connect to new: it speaks version 9 of the protocol, this node version 1',
+        message: 'cannot connect to new: it speaks version 9 of the protocol, this node version 2',
         cause: { code: 'DISTRIBUTION_PROTOCOL_DIFFERS' },
       });
   });

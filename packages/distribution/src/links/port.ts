@@ -22,7 +22,7 @@ import type { Answer, Hello, PortRefusal } from './hello.js';
 import { decodeHello, encodeHello, judgeHello, readAnswer } from './hello.js';
 import type { PortOptions, ResolvedPortOptions } from './port-options.js';
 import { resolvePortOptions } from './port-options.js';
-import type { Accept } from './visitor.js';
+import type { Accept, PortFault } from './visitor.js';
 import { Visitor } from './visitor.js';
 
 /** See the file's header. */
@@ -40,6 +40,8 @@ export interface Port {
   service(name: string): Transport;
   /** Connections that were closed before a service had them. */
   readonly refusals: Readonly<Record<PortRefusal, number>>;
+  /** Accepted connections that ended badly. */
+  readonly faults: Readonly<Record<PortFault, number>>;
   /** Ends the connections of all services; resolves when nobody listens any more. */
   close(): Promise<void>;
 }
@@ -53,6 +55,7 @@ class NodePort implements Port {
   readonly refusals: Record<PortRefusal, number> = {
     malformed: 0, version: 0, cluster: 0, clusterId: 0, id: 0, service: 0, silence: 0,
   };
+  readonly faults: Record<PortFault, number> = { malformed: 0, oversized: 0, lost: 0 };
   readonly #options: ResolvedPortOptions;
   readonly #token: number;
   readonly #services = new Map<string, Accept>();
@@ -78,7 +81,10 @@ class NodePort implements Port {
       refused: (reason: PortRefusal) => {
         this.refusals[reason] += 1;
       },
-      left: (connection: Connection) => void this.#connections.delete(connection),
+      left: (connection: Connection, fault: PortFault | undefined) => {
+        this.#connections.delete(connection);
+        if (fault !== undefined) this.faults[fault] += 1;
+      },
     };
     this.#listener = await transport.listen(address, (connection) => {
       this.#connections.add(connection);

@@ -1,10 +1,23 @@
 /** The end of a connection that was accepted: it waits for a hello, then belongs to a service. */
+import { RuntimeError } from '@ganglion/runtime';
 import type { Connection, ConnectionHandler, Timer, Timers } from '@ganglion/runtime/contract';
 import type { Answer, PortRefusal } from './hello.js';
 import { encodeAnswer } from './hello.js';
 import { sendOrClose } from './send-or-close.js';
 
-export type Accept = (connection: Connection) => ConnectionHandler;
+/**
+ * Why an accepted connection ended badly. It is `lost` if it ended without a close, inside a frame,
+ * or by a record that TLS found changed or replayed.
+ */
+export type PortFault = 'malformed' | 'oversized' | 'lost';
+
+/** A service's end of a connection. */
+export interface ServiceHandler extends ConnectionHandler {
+  /** True once the service has closed the connection for a frame that it could not read. */
+  readonly isMalformed?: boolean;
+}
+
+export type Accept = (connection: Connection) => ServiceHandler;
 
 /** What the port decides and counts. */
 export interface Doorkeeper {
@@ -13,7 +26,7 @@ export interface Doorkeeper {
   /** The service that a hello asks for, or what to answer instead. */
   admit(hello: Uint8Array): Accept | Answer;
   refused(reason: PortRefusal): void;
-  left(connection: Connection): void;
+  left(connection: Connection, fault: PortFault | undefined): void;
 }
 
 /** See the file's header. */
@@ -21,7 +34,7 @@ export class Visitor implements ConnectionHandler {
   readonly #connection: Connection;
   readonly #door: Doorkeeper;
   readonly #patience: Timer;
-  #handler: ConnectionHandler | undefined;
+  #handler: ServiceHandler | undefined;
   #isRefused = false;
 
   constructor(connection: Connection, door: Doorkeeper) {
@@ -43,7 +56,8 @@ export class Visitor implements ConnectionHandler {
 
   onClose(cause: Error | undefined): void {
     this.#patience.cancel();
-    this.#door.left(this.#connection);
+    const fault = this.#handler?.isMalformed === true ? 'malformed' : cause && faultOf(cause);
+    this.#door.left(this.#connection, fault);
     this.#handler?.onClose(cause);
   }
 
@@ -61,4 +75,10 @@ export class Visitor implements ConnectionHandler {
     if (answer.refusal !== undefined) this.#door.refused(answer.refusal);
     if (sendOrClose(this.#connection, encodeAnswer(answer))) this.#connection.close();
   }
+}
+
+function faultOf(cause: Error): PortFault {
+  const code = cause instanceof RuntimeError ? cause.code : undefined;
+  if (code === 'RUNTIME_FRAME_TOO_LARGE') return 'oversized';
+  return code === 'RUNTIME_FRAME_MALFORMED' ? 'malformed' : 'lost';
 }

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { connect as connectSocket } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 
@@ -24,6 +25,12 @@ async function strangerAddress(onSocket: (socket: Socket) => void): Promise<stri
 }
 
 describe('wsTransport against peers that misbehave', () => {
+  it('refuses a web page', async () => {
+    const { listener } = await wsListening();
+    const page = new WebSocket(listener.address, { origin: 'https://example.org' });
+    await expect(once(page, 'open')).rejects.toThrow('401');
+  });
+
   it('RUNTIME_FRAME_MALFORMED: closes on a text message', async () => {
     const { listener, server } = await wsListening();
     const stranger = new WebSocket(listener.address);

@@ -130,6 +130,8 @@ class WsTransport implements Transport {
     const upgrade = new WebSocketServer({
       noServer: true,
       clientTracking: false,
+      // Any page may have its browser connect to loopback; only browsers name an origin.
+      verifyClient: ({ origin }: { readonly origin?: string }) => origin === undefined,
       ...this.#socketOptions(),
     });
     http.on('upgrade', (request, stream, head) => {

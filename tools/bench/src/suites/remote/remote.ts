@@ -106,7 +106,7 @@ const CASES: readonly RemoteCase[] = [
     erlang: ['pingpong'], bare: ['ws', 'ws-peer.mjs', 'pingpong'],
   },
   {
-    name: 'bulk', work: 'blocks', full: 128, small: 16, metric: BANDWIDTH,
+    name: 'bulk', work: 'blocks', full: 1_024, small: 16, metric: BANDWIDTH,
     erlang: ['bulk'], bare: ['net', 'net-peer.mjs'],
   },
 ];

@@ -1,9 +1,9 @@
 import type { Expression, Windows } from './contract.js';
 import { element, expression } from './expression.js';
 import { ONE } from './named-expressions.js';
-import { mismatch } from './operand-check.js';
+import { checkOptions, mismatch } from './operand-check.js';
 import { formatShape } from './shape.js';
-import type { MatmulOptions, Tape, Tensor } from './tensor.js';
+import type { Tape, Tensor, WindowProductOptions } from './tensor.js';
 import { stridesOf } from './view.js';
 import type { PadOptions } from './views.js';
 import { pad } from './views.js';
@@ -30,7 +30,9 @@ export interface WindowOptions {
   readonly padding?: readonly [number, number];
 }
 
-export type ConvolutionOptions = WindowOptions & Pick<MatmulOptions, 'bias' | 'activation'>;
+const WINDOW_OPTIONS = ['size', 'stride', 'padding'];
+
+export type ConvolutionOptions = WindowOptions & Pick<WindowProductOptions, 'bias' | 'activation'>;
 
 /**
  * (B,H,W,C) as (B,H',W',N): each window, row by row with its channels together, times
@@ -43,6 +45,7 @@ export function conv2d(
   filter: Tensor,
   options: ConvolutionOptions,
 ): Tensor {
+  checkOptions('conv2d', options, [...WINDOW_OPTIONS, 'bias', 'activation']);
   const { bias, activation = 'none' } = options;
   return tape.conv2d(image, filter, { ...windowsOf(options), bias, activation });
 }
@@ -84,6 +87,7 @@ function pooled(
   options: WindowOptions,
   fill = (padded: Tensor, _margins: readonly PadOptions[]): Tensor => padded,
 ): Tensor {
+  checkOptions(what, options, WINDOW_OPTIONS);
   const windows = windowsOf(options);
   const { size, padding } = windows;
   const { shape } = countWindows(windows, image.shape, (message) =>

@@ -1,5 +1,6 @@
 import type { Expression } from './contract.js';
 import { element, expression } from './expression.js';
+import { checkOptions } from './operand-check.js';
 import { sum } from './sums.js';
 import type { Tape, Tensor } from './tensor.js';
 
@@ -31,8 +32,10 @@ export function crossEntropy(
   tape: Tape,
   logits: Tensor,
   labels: Tensor,
-  { ignoreLabel }: CrossEntropyOptions = {},
+  options: CrossEntropyOptions = {},
 ): Tensor {
+  checkOptions('crossEntropy', options, ['ignoreLabel']);
+  const { ignoreLabel } = options;
   const { losses } = tape.softmaxCrossEntropy(logits, labels, { scale: 1, ignoreLabel });
   const count = countOthers(tape, labels, ignoreLabel ?? -1);
   return tape.map(SHARE, [sum(tape, losses), count])[0] as Tensor; // one result

@@ -12,6 +12,13 @@ export const ADD: Expression = expression((x, y) => element.add(x, y));
 
 export const RELU: Expression = expression((x) => element.relu(x));
 
+/** The activations of a product that are recorded as a map after it. */
+export const ACTIVATIONS: Readonly<Record<'gelu' | 'silu' | 'tanh', Expression>> = Object.freeze({
+  gelu: expression((x) => element.gelu(x)),
+  silu: expression((x) => element.silu(x)),
+  tanh: expression((x) => element.tanh(x)),
+});
+
 /** Of relu, by what it gave: the gradient flows where that is above 0. */
 export const RELU_GRADIENT: Expression = expression((gradient, output) =>
   element.pick(output, 0, gradient, 0));

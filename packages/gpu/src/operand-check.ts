@@ -11,6 +11,14 @@ export function mismatch(message: string): never {
   throw new GpuError('GPU_SHAPE_MISMATCH', message);
 }
 
+/** @throws GpuError GPU_OPTION_INVALID */
+export function checkOptions(what: string, options: object, known: readonly string[]): void {
+  const unknown = Object.keys(options).find((key) => !known.includes(key));
+  if (unknown === undefined) return;
+  const message = `${what} has no option ${unknown}; its options are ${known.join(', ')}`;
+  throw new GpuError('GPU_OPTION_INVALID', message);
+}
+
 export function checkCount(what: string, { sizes }: View, shape: Shape): void {
   checkShape(shape, what);
   if (elementCount(sizes) === elementCount(shape)) return;

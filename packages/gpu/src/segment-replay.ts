@@ -228,7 +228,8 @@ function record(
 ): readonly Tensor[] {
   if (op.kind === 'map') return tape.map(op.expression, op.inputs.map(tensor));
   if (op.kind === 'normalize') {
-    const { out, scale } = tape.normalize(tensor(op.a), op);
+    const { centered, epsilon } = op;
+    const { out, scale } = tape.normalize(tensor(op.a), { centered, epsilon });
     return [out, scale];
   }
   if (op.kind === 'gather') return [tape.gather(tensor(op.table), tensor(op.indices))];
@@ -239,7 +240,7 @@ function record(
   }
   if (op.kind === 'reduce') return [tape.reduce(tensor(op.a), op.how)];
   if (op.kind === 'cast') return [tape.cast(tensor(op.a), op.dtype)];
-  if (op.kind === 'softmax') return [tape.softmax(tensor(op.a), op)];
+  if (op.kind === 'softmax') return [tape.softmax(tensor(op.a), { log: op.log })];
   if (op.kind === 'concat') {
     const [a, b] = [tensor(op.a), tensor(op.b)];
     if (op.axis === 0) return [tape.concat(a, b, 0)];

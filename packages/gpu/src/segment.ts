@@ -68,7 +68,7 @@ export interface SegmentBuilder {
   matmul(
     a: Tensor,
     b: Tensor,
-    options?: Pick<MatmulOptions, 'bias' | 'activation' | 'transposeB'>,
+    options?: Pick<MatmulOptions, 'bias' | 'activation' | 'residual' | 'transposeB'>,
   ): Tensor;
   map(expression: Expression, inputs: readonly Tensor[]): readonly Tensor[];
   add(a: Tensor, b: Tensor): Tensor;

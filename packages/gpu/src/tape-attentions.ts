@@ -1,5 +1,5 @@
 import { LOGARITHM } from './named-expressions.js';
-import { checkDtype, checkMask, factorDtype, headSize } from './operand-check.js';
+import { checkDtype, checkMask, checkOptions, factorDtype, headSize } from './operand-check.js';
 import type { ProgramBuilder } from './program-builder.js';
 import type { TapeValues } from './tape-values.js';
 import type { AttentionOptions, AttentionResults, Tape, Tensor } from './tensor.js';
@@ -20,10 +20,9 @@ export class TapeAttentions implements Pick<Tape, 'attention' | 'attentionGradie
     this.#values = values;
   }
 
-  attention(
-    qkv: Tensor,
-    { heads, causal = true, mask, factor }: AttentionOptions,
-  ): { out: Tensor; logSum: Tensor } {
+  attention(qkv: Tensor, options: AttentionOptions): { out: Tensor; logSum: Tensor } {
+    checkOptions('attention', options, ['heads', 'causal', 'mask', 'factor']);
+    const { heads, causal = true, mask, factor } = options;
     const { shape, dtype } = this.#values.own('attention: qkv', qkv);
     checkDtype('attention: qkv', dtype, factorDtype(qkv));
     const size = headSize('attention', shape, heads);

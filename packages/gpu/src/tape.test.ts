@@ -51,7 +51,7 @@ const refusals: readonly [string, (tape: Tape) => unknown, string, string][] = [
     'inner sizes that differ',
     (tape) => tape.matmul(tape.input([2, 3]), tape.input([4, 5])),
     'GPU_SHAPE_MISMATCH',
-    'matmul: (2, 3) · (4, 5): 3 is not 4',
+    'matmul: (2, 3) · (4, 5): 3 is not 4, and the axes that are summed over have one size',
   ],
   [
     'a bias of another length',
@@ -70,7 +70,8 @@ const refusals: readonly [string, (tape: Tape) => unknown, string, string][] = [
     'a batch of products whose inner sizes differ',
     (tape) => tape.batchMatmul(tape.input([2, 4, 3]), tape.input([2, 3, 5]), { transposeB: true }),
     'GPU_SHAPE_MISMATCH',
-    'batchMatmul: (4, 3) · (5, 3): 3 is not 5',
+    'batchMatmul: (2, 4, 3) · (2, 3, 5): 3 is not 5, and the axes that are summed over have one ' +
+      'size',
   ],
   [
     'a gradient of softmax in another shape',

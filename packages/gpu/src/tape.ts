@@ -2,11 +2,11 @@ import type { DType, Expression, Program, Shape } from './contract.js';
 import { GpuError } from './errors.js';
 import type { Group } from './gradients.js';
 import { appendGradients } from './gradients.js';
-import { ADD, RELU } from './named-expressions.js';
+import { ACTIVATIONS, ADD, RELU } from './named-expressions.js';
 import { readsRows, rowNumbers } from './expression.js';
 import { operandsOf } from './operands.js';
 import {
-  checkDtype, checkLabel, checkRank, checkStream, factorDtype, leadingAxes, mismatch,
+  checkDtype, checkLabel, checkOptions, checkRank, checkStream, factorDtype, leadingAxes, mismatch,
 } from './operand-check.js';
 import type { OperationDefinition } from './operation.js';
 import { ProgramBuilder } from './program-builder.js';
@@ -21,6 +21,10 @@ import { TapeViews } from './tape-views.js';
 import type {
   GradientRequest, MatmulOptions, NormalizeOptions, Tape, Tensor, UniformOptions,
 } from './tensor.js';
+import { reshape } from './views.js';
+
+const TRANSPOSES = ['transposeA', 'transposeB'];
+const MATMUL_OPTIONS = ['bias', 'activation', 'residual', ...TRANSPOSES, 'packedColumns'];
 
 /**
  * Records operations on symbolic tensors as a program. A tape computes nothing; a backend runs what
@@ -60,14 +64,31 @@ class RecordingTape implements Tape {
   }
 
   matmul(a: Tensor, b: Tensor, options: MatmulOptions = {}): Tensor {
-    const { bias, activation = 'none', transposeA = false, transposeB = false } = options;
+    checkOptions('matmul', options, MATMUL_OPTIONS);
+    const out = this.#activated(a, b, options);
+    return options.residual === undefined ? out : this.add(out, options.residual);
+  }
+
+  #activated(a: Tensor, b: Tensor, options: MatmulOptions): Tensor {
+    const { activation: name = 'none' } = options;
+    if (name === 'none' || name === 'relu') return this.#product(a, b, options, name);
+    if (!Object.hasOwn(ACTIVATIONS, name)) {
+      const known = ['none', 'relu', ...Object.keys(ACTIVATIONS)].join(', ');
+      throw new GpuError('GPU_OPTION_INVALID', `matmul: activation ${name}, known are ${known}`);
+    }
+    const product = this.#product(a, b, options, 'none');
+    return this.map(ACTIVATIONS[name], [product])[0] as Tensor; // one result
+  }
+
+  #product(a: Tensor, b: Tensor, options: MatmulOptions, activation: 'none' | 'relu'): Tensor {
+    const { bias, transposeA = false, transposeB = false } = options;
     const dtype = factorDtype(a);
     const rows = transposeA ? [] : this.#values.rows('matmul: a', a, dtype, 2);
     const [m, k] = transposeA ? this.#values.matrix('matmul: a', a, true, dtype) : rowsOf(rows);
     const [kOfB, n] = options.packedColumns === undefined
       ? this.#values.matrix('matmul: b', b, transposeB, dtype)
       : [k, options.packedColumns];
-    if (k !== kOfB) mismatch(`matmul: (${m}, ${k}) · (${kOfB}, ${n}): ${k} is not ${kOfB}`);
+    checkDepths('matmul', [a, k], [b, kOfB]);
     const packed = options.packedColumns !== undefined;
     if (packed) this.#values.expect('matmul: packed b', b, packedShape(k, n), 'bf16');
     if (bias !== undefined) this.#values.expect('matmul: bias', bias, [n]);
@@ -92,13 +113,14 @@ class RecordingTape implements Tape {
     b: Tensor,
     options: Pick<MatmulOptions, 'transposeA' | 'transposeB'> = {},
   ): Tensor {
+    checkOptions('batchMatmul', options, TRANSPOSES);
     const { transposeA = false, transposeB = false } = options;
     const shape = this.#values.rows('batchMatmul: a', a, 'f32', 2);
     const other = this.#values.rows('batchMatmul: b', b, 'f32', 2);
     const leading = leadingAxes('batchMatmul', shape, other);
     const [m, k] = lastTwo(shape, transposeA);
     const [kOfB, n] = lastTwo(other, transposeB);
-    if (k !== kOfB) mismatch(`batchMatmul: (${m}, ${k}) · (${kOfB}, ${n}): ${k} is not ${kOfB}`);
+    checkDepths('batchMatmul', [a, k], [b, kOfB]);
     const out = this.#values.result([...leading, m, n]);
     const ids = { a: a.id, b: b.id, out: out.id };
     this.#builder.push({ kind: 'batchMatmul', ...ids, transposeA, transposeB });
@@ -154,6 +176,7 @@ class RecordingTape implements Tape {
   }
 
   argmax(a: Tensor): Tensor {
+    if (a.shape.length === 0) return this.argmax(this.#row(a));
     const out = this.#values.result(this.#values.rows('argmax: a', a).slice(0, -1), 'i32');
     this.#builder.push({ kind: 'argmax', a: a.id, out: out.id });
     return out;
@@ -177,12 +200,16 @@ class RecordingTape implements Tape {
   }
 
   reduce(a: Tensor, how: 'sum' | 'max'): Tensor {
+    if (a.shape.length === 0) return this.reduce(this.#row(a), how);
     const out = this.#values.result(this.#values.rows('reduce: a', a).slice(0, -1));
     this.#builder.push({ kind: 'reduce', a: a.id, out: out.id, how });
     return out;
   }
 
-  softmax(a: Tensor, { log = false }: { readonly log?: boolean } = {}): Tensor {
+  softmax(a: Tensor, options: { readonly log?: boolean } = {}): Tensor {
+    checkOptions('softmax', options, ['log']);
+    if (a.shape.length === 0) return reshape(this, this.softmax(this.#row(a), options), [], 'all');
+    const { log = false } = options;
     const out = this.#values.result(this.#values.rows('softmax: a', a));
     this.#builder.push({ kind: 'softmax', a: a.id, out: out.id, log });
     return out;
@@ -198,6 +225,11 @@ class RecordingTape implements Tape {
   }
 
   normalize(a: Tensor, options: NormalizeOptions = {}): { out: Tensor; scale: Tensor } {
+    checkOptions('normalize', options, ['centered', 'epsilon']);
+    if (a.shape.length === 0) {
+      const row = this.normalize(this.#row(a), options);
+      return { ...row, out: reshape(this, row.out, [], 'all') };
+    }
     const { centered = true, epsilon = 1e-5 } = options;
     const shape = this.#values.rows('normalize: a', a);
     const out = this.#values.result(shape);
@@ -205,6 +237,11 @@ class RecordingTape implements Tape {
     const ids = { a: a.id, out: out.id, scale: scale.id };
     this.#builder.push({ kind: 'normalize', ...ids, centered, epsilon });
     return { out, scale };
+  }
+
+  /** A tensor of rank 0 as a row of one element. */
+  #row(a: Tensor): Tensor {
+    return reshape(this, a, [1], 'all');
   }
 
   normalizeGradient(
@@ -328,4 +365,13 @@ class RecordingTape implements Tape {
   program(): Program {
     return this.#builder.build();
   }
+}
+
+/** With the size of the axis that a product sums over. */
+type Factor = readonly [tensor: Tensor, depth: number];
+
+function checkDepths(what: string, [a, k]: Factor, [b, kOfB]: Factor): void {
+  if (k === kOfB) return;
+  mismatch(`${what}: ${formatShape(a.shape)} · ${formatShape(b.shape)}: ${k} is not ${kOfB}, and ` +
+    'the axes that are summed over have one size');
 }

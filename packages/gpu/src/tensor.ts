@@ -15,7 +15,9 @@ export interface MatmulOptions {
   /** Added to each row of the product; of shape (N). @default undefined */
   readonly bias?: Tensor | undefined;
   /** @default 'none' */
-  readonly activation?: 'none' | 'relu';
+  readonly activation?: 'none' | 'relu' | 'gelu' | 'silu' | 'tanh';
+  /** Added after the activation, as by `add`. @default undefined */
+  readonly residual?: Tensor | undefined;
   /** @default false */
   readonly transposeA?: boolean;
   /** @default false */
@@ -25,7 +27,10 @@ export interface MatmulOptions {
 }
 
 /** Which windows of images are multiplied, and what is done to the products. */
-export type WindowProductOptions = Windows & Pick<MatmulOptions, 'bias' | 'activation'>;
+export interface WindowProductOptions extends Windows, Pick<MatmulOptions, 'bias'> {
+  /** @default 'none' */
+  readonly activation?: 'none' | 'relu';
+}
 
 export interface ShardOptions {
   /** Over the first axis, 0 … its size. */

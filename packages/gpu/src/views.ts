@@ -1,5 +1,6 @@
 import type { Shape } from './contract.js';
 import { GpuError } from './errors.js';
+import { checkOptions } from './operand-check.js';
 import { elementCount, formatShape } from './shape.js';
 import type { Tape, Tensor, ViewOf } from './tensor.js';
 import { stridesOf } from './view.js';
@@ -33,7 +34,7 @@ export function transpose(
   a: Tensor,
   order: readonly number[],
 ): Tensor {
-  const first = order.includes(0) ? 0 : 1;
+  const first = order.includes(0) || a.shape.length === 0 ? 0 : 1;
   const named = order.toSorted((x, y) => x - y);
   if (order.length !== a.shape.length - first ||
     named.some((axis, index) => axis !== index + first)) {
@@ -61,6 +62,7 @@ export interface SliceOptions {
 
 /** @throws GpuError GPU_SHAPE_MISMATCH for indices that the axis does not have. */
 export function slice(tape: Pick<Tape, 'view'>, a: Tensor, options: SliceOptions): Tensor {
+  checkOptions('slice', options, ['axis', 'from', 'to', 'step']);
   const { axis, from, to, step = 1 } = options;
   const size = sizeOf('slice', a, axis);
   const isRange = [from, to, step].every(Number.isSafeInteger) &&

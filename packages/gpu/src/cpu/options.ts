@@ -1,5 +1,6 @@
 import type { NativeKernels } from '../contract.js';
 import { GpuError } from '../errors.js';
+import { checkOptions } from '../operand-check.js';
 
 export interface CpuOptions {
   /**
@@ -40,11 +41,7 @@ export const cpuDefaults: ResolvedCpuOptions = Object.freeze({
 
 /** @throws GpuError GPU_OPTION_INVALID */
 export function resolveCpuOptions(options: CpuOptions = {}): ResolvedCpuOptions {
-  for (const key of Object.keys(options)) {
-    if (key in cpuDefaults) continue;
-    const known = Object.keys(cpuDefaults).join(', ');
-    throw new GpuError('GPU_OPTION_INVALID', `cpu has no option ${key}; its options are ${known}`);
-  }
+  checkOptions('cpu', options, Object.keys(cpuDefaults));
   const given = Object.entries(options).filter(([, value]) => value !== undefined);
   const resolved: ResolvedCpuOptions = { ...cpuDefaults, ...Object.fromEntries(given) };
   const { kernels, threads } = resolved;

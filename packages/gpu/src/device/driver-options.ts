@@ -1,6 +1,6 @@
 import type { Cache } from '@ganglion/runtime/contract';
 import type { NativeDriver } from '../contract/device.js';
-import { GpuError } from '../errors.js';
+import { checkOptions } from '../operand-check.js';
 
 /** Options of the backends that run on a driver of the native addon. */
 export interface DriverOptions {
@@ -32,11 +32,6 @@ export function resolveDriverOptions(
   own: readonly string[] = [],
 ): Resolved {
   const { driver, device = 0, cache } = options;
-  const known = ['driver', 'device', 'cache', ...own];
-  const unknown = Object.keys(options).find((key) => !known.includes(key));
-  if (unknown !== undefined) {
-    const message = `${backend} has no option ${unknown}; its options are ${known.join(', ')}`;
-    throw new GpuError('GPU_OPTION_INVALID', message);
-  }
+  checkOptions(backend, options, ['driver', 'device', 'cache', ...own]);
   return { driver, device, cache };
 }

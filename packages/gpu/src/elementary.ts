@@ -14,7 +14,8 @@ const LOG2_E = f(Math.LOG2E);
 /** ln 2 in two parts: the first has 9 significant bits, so that n · LN2_HIGH is exact. */
 const LN2_HIGH = f(0.693359375);
 const LN2_LOW = f(Math.LN2 - 0.693359375);
-const EXP_MAX = f(88.72283935546875);
+/** The least number whose exponential is infinite. */
+export const EXP_MAX: number = f(88.72283935546875);
 const EXP_MIN = f(-104);
 
 const C2 = f(1 / 2);

@@ -1,4 +1,5 @@
 import type { ElementFunction, ElementStep, Expression, RowFunction } from './contract.js';
+import { EXP_MAX } from './elementary.js';
 import { GpuError } from './errors.js';
 
 /**
@@ -109,6 +110,8 @@ const two = (kind: ElementFunction): Two => (x, y) => apply(kind, x, y);
 const [add, multiply, divide, exp, erf] =
   [two('add'), two('multiply'), two('divide'), one('exp'), one('erf')];
 const negate: One = (x) => multiply(x, -1);
+/** The minimum changes no result; it ends the gradient where that would be 0 · ∞. */
+const onePlusExp: One = (x) => add(1, exp(apply('minimum', x, EXP_MAX)));
 
 export const element: ElementFunctions = Object.freeze({
   add,
@@ -127,8 +130,8 @@ export const element: ElementFunctions = Object.freeze({
   pick: (x: TermLike, y: TermLike, a: TermLike, b: TermLike) => apply('pick', x, y, a, b),
   maximum: two('maximum'),
   minimum: two('minimum'),
-  sigmoid: (x: TermLike) => divide(1, add(1, exp(negate(x)))),
-  silu: (x: TermLike) => divide(x, add(1, exp(negate(x)))),
+  sigmoid: (x: TermLike) => divide(1, onePlusExp(negate(x))),
+  silu: (x: TermLike) => divide(x, onePlusExp(negate(x))),
   gelu: (x: TermLike) => multiply(multiply(x, 0.5), add(1, erf(multiply(x, Math.SQRT1_2)))),
   rowSum: one('rowSum'),
   rowMax: one('rowMax'),

@@ -1,0 +1,65 @@
+import { createAllocator, createHostArena } from '@ganglion/memory';
+import { expect, test } from 'vitest';
+import { conv2d, maxPool2d } from './convolution.js';
+import { cpu } from './cpu/cpu.js';
+import { crossEntropy } from './cross-entropy.js';
+import { createEager } from './eager.js';
+import { element, expression } from './expression.js';
+import type { Tape, Tensor } from './tensor.js';
+import { slice, transpose } from './views.js';
+
+type Build = (tape: Tape, a: Tensor) => Tensor;
+
+const arena = createHostArena({ id: 23, sizeBytes: 2 ** 20 });
+const eager = createEager(cpu()({ arenas: [arena], allocator: createAllocator({ arena }) }));
+
+function run(shape: number[], elements: number[], build: Build): [readonly number[], number[]] {
+  const out = eager.run([eager.tensor(shape, elements)], build);
+  return [out.shape, [...eager.read(out)]];
+}
+
+const gradientOf = (build: Build): Build => (t, a) =>
+  t.gradients({ losses: build(t, a), of: [a] })[0] as Tensor;
+const mapOf = (name: 'gelu' | 'silu' | 'sigmoid' | 'tanh'): Build => (t, a) =>
+  t.map(expression((x) => element[name](x)), [a])[0] as Tensor;
+
+test.each(['gelu', 'silu', 'tanh'] as const)('a product with %s and a residual', (activation) => {
+  const of = (build: Build): unknown => run([2, 2], [0.5, -1, 0.25, 1], build);
+  const whole: Build = (t, a) => t.matmul(a, a, { activation, residual: a });
+  const apart: Build = (t, a) => t.add(mapOf(activation)(t, t.matmul(a, a)), a);
+  expect([whole, gradientOf(whole)].map(of)).toEqual([apart, gradientOf(apart)].map(of));
+});
+
+test.each(['sigmoid', 'silu'] as const)('%s has a gradient where e^−x overflows', (name) => {
+  const far = [-88.722_83, -88.722_84, -89, -200, -3e38];
+  const [, slopes] = run([far.length], far, gradientOf(mapOf(name)));
+  for (const slope of slopes) expect(Math.abs(slope)).toBeLessThan(1e-30);
+});
+
+test.each<[string, number, Build]>([
+  ['reduce', 3, (t, a) => t.reduce(a, 'max')],
+  ['the gradient of reduce', 1, gradientOf((t, a) => t.reduce(a, 'sum'))],
+  ['argmax', 0, (t, a) => t.argmax(a)],
+  ['softmax', 1, (t, a) => t.softmax(a)],
+  ['the gradient of softmax', 0, gradientOf((t, a) => t.softmax(a))],
+  ['normalize', 0, (t, a) => t.normalize(a).out],
+  ['transpose', 3, (t, a) => transpose(t, a, [])],
+])('%s of rank 0', (_name, result, build) => {
+  expect(run([], [3], build)).toEqual([[], [result]]);
+});
+
+const unknown = { dim: 0 } as never;
+
+test.each<[string, Build]>([
+  ['matmul', (t, a) => t.matmul(a, a, unknown)],
+  ['batchMatmul', (t, a) => t.batchMatmul(a, a, unknown)],
+  ['softmax', (t, a) => t.softmax(a, unknown)],
+  ['normalize', (t, a) => t.normalize(a, unknown).out],
+  ['attention', (t, a) => t.attention(a, unknown).out],
+  ['conv2d', (t, a) => conv2d(t, a, a, unknown)],
+  ['maxPool2d', (t, a) => maxPool2d(t, a, unknown)],
+  ['crossEntropy', (t, a) => crossEntropy(t, a, a, unknown)],
+  ['slice', (t, a) => slice(t, a, unknown)],
+])('%s refuses an option that it does not have', (name, build) => {
+  expect(() => run([1, 1], [1], build)).toThrow(`${name} has no option dim`);
+});

@@ -70,6 +70,25 @@ const COVERAGE = {
   echo: true,
 };
 
+const NATIVE_CORE = [
+  {
+    name: 'native core with sanitizers',
+    command: [...npmCommand(), 'run', '--silent', 'test:core', '-w', 'native'],
+    fix: 'native/README.md says how to run one test alone',
+    skip: () => (runs('g++') && runs('cmake') ? undefined : 'apt-get install g++ cmake'),
+    limitMs: 900_000,
+  },
+  {
+    name: 'native core on NEON, emulated',
+    command: [...npmCommand(), 'run', '--silent', 'test:core:arm64', '-w', 'native'],
+    fix: 'NUMERICS-N2: every level gives the same bits',
+    skip: () => (['cmake', 'aarch64-linux-gnu-g++', 'qemu-aarch64'].every(runs)
+      ? undefined
+      : 'apt-get install cmake g++-aarch64-linux-gnu qemu-user'),
+    limitMs: 900_000,
+  },
+];
+
 /** KERNELS-K6. The bundle takes what these have compiled. */
 const COMPILE_MATRIX = TARGETS.map((target) => ({
   name: `kernels for ${target.name}`,
@@ -143,11 +162,5 @@ export const steps = (published) => [
   },
   ...UNDER_FAULTS,
   COVERAGE,
-  {
-    name: 'native core with sanitizers',
-    command: [...npmCommand(), 'run', '--silent', 'test:core', '-w', 'native'],
-    fix: 'native/README.md says how to run one test alone',
-    skip: () => (runs('g++') && runs('cmake') ? undefined : 'apt-get install g++ cmake'),
-    limitMs: 900_000,
-  },
+  ...NATIVE_CORE,
 ];

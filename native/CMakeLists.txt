@@ -46,6 +46,7 @@ foreach(level IN LISTS levels)
 endforeach()
 
 add_library(core STATIC
+  core/cpu/arenas.cc
   core/cpu/blocks.cc
   core/cpu/casts.cc
   core/cpu/convolution_shapes.cc
@@ -55,6 +56,7 @@ add_library(core STATIC
   core/cpu/decode_map.cc
   core/cpu/dispatch.cc
   core/cpu/elements.cc
+  core/cpu/epilogue.cc
   core/cpu/execute.cc
   core/cpu/form.cc
   core/cpu/heads.cc

@@ -70,6 +70,7 @@ napi_value registerArena(napi_env env, napi_callback_info info) {
   napi_ref* view = &call.environment->arenaViews[index];
   if (napi_create_reference(env, call.arguments[1], 1, view) != napi_ok) return nullptr;
   arena = {static_cast<char*>(bytes), length};
+  cpu::preferHugePages(arena);
   return nullptr;
 }
 

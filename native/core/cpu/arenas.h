@@ -12,6 +12,10 @@ struct Arena {
   uint64_t size = 0;
 };
 
+// Asks Linux for huge pages where the arena is touched from now on. A training step goes through
+// more small pages than a processor keeps translations of. A refusal costs only that speed.
+void preferHugePages(const Arena& arena);
+
 struct ArenaTable {
   Arena arenas[kMaxArenas];
 };

@@ -1,6 +1,8 @@
 // Attention and its gradient, one head of one sample after the other (contract.ts). Of the
 // scores the rows of kQueries queries are held at a time.
 
+constexpr float kLaneNumbers[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15};
+
 // Numbers that one row of scores takes.
 inline int64_t paddedTokens(int64_t tokens) { return wholeVectors(tokens); }
 
@@ -42,6 +44,18 @@ struct Head {
   }
 };
 
+// Asks for the next head's share of some tokens, in an array of `parts` times all heads a token.
+// The rows of a head are too short and too far apart for a processor to see them coming.
+inline void prefetchTokens(const Head& head, const float* array, int64_t parts, int64_t first,
+                           int64_t tokens) {
+  const bool wraps = head.head + 1 == head.shape.heads;
+  const int64_t token = (head.sample + (wraps ? 1 : 0)) * head.shape.tokens + first;
+  const float* from = array + (wraps ? 0 : (head.head + 1) * head.shape.size);
+  for (int64_t row = token * parts; row < (token + tokens) * parts; row++) {
+    prefetchRow(from + row * head.wide(), head.shape.size);
+  }
+}
+
 template <typename Task, typename Each>
 inline void eachHead(const Task& task, Each each) {
   for (int64_t i = task.from; i < task.to; i++) {
@@ -68,12 +82,21 @@ inline void scoreRows(const Head& head, const float* qkv, const float* keys, int
   const int64_t whole = wholeVectors(seen.of(kRows - 1));
   const Rows queries = head.rows(qkv, 0);
   dotRows<kRows>({queries[first], queries.stride}, keys, padded, head.shape.size, whole, scores);
-  for (int r = 0; r < kRows; r++) {
-    float* row = scores + r * padded;
-    const int64_t count = seen.of(r);
-    mapOne(row, row, whole, [&](Vector x) { return mul(x, spread(head.shape.factor)); });
-    if (head.shape.mask != nullptr) addMask(head, first + r, row, count);
-    fill(row + count, -__builtin_inff(), whole - count);
+  constexpr QueryCount<kRows> count;
+  const float factor = head.shape.factor;
+  for (int64_t at = 0; at < whole; at += kW) {
+    const auto x = loadRows(scores + at, padded, count);
+    storeRows(scores + at, padded, mul(x, spreadAs(x, factor)));
+  }
+  for (int r = 0; r < kRows && head.shape.mask != nullptr; r++) {
+    addMask(head, first + r, scores + r * padded, seen.of(r));
+  }
+  for (int64_t at = seen.count / kW * kW; at < whole; at += kW) {
+    for (int r = 0; r < kRows; r++) {
+      float* to = scores + r * padded + at;
+      const Vector left = spread(static_cast<float>(seen.of(r) - at));
+      store(to, pickGreater(left, load(kLaneNumbers), load(to), spread(-__builtin_inff())));
+    }
   }
 }
 
@@ -118,7 +141,9 @@ void attention(const AttentionTask& task) {
       const int64_t most = seen.of(kRows - 1);
       if (polling.stopsAfter(2 * kRows * most * shape.size)) return;
       scoreRows<kRows>(head, task.qkv, keys, first, scores);
+      prefetchTokens(head, task.qkv, 3, first, kRows);
       shareRows(count, padded, wholeVectors(most), scores, logSum + first);
+      prefetchTokens(head, task.out, 1, first, kRows);
       weighRows<kRows>({scores, padded}, head.rows(task.qkv, 2), seen, shape.size,
                        head.narrow(task.out) + first * head.wide(), head.wide());
     });
@@ -132,14 +157,14 @@ void attentionGradient(const AttentionGradientTask& task) {
   float* values = keys + shape.size * padded;
   float* shares = values + shape.size * padded;
   float* changes = shares + kQueries * padded;
+  // Side by side: at the stride of qkv, rows evict each other from the first cache.
+  float* byKeys = changes + kQueries * padded;
+  float* byValues = byKeys + shape.size * padded;
   Polling polling{task.poll};
   eachHead(task, [&](const Head& head) {
     if (polling.stopped) return;
     const int64_t wide = head.wide();
-    for (int64_t which = 0; which < 3; which++) {
-      float* part = head.part(task.out, which);
-      for (int64_t t = 0; t < shape.tokens; t++) fill(part + t * 3 * wide, 0, shape.size);
-    }
+    fill(byKeys, 0, 2 * shape.size * padded);
     const float* logSum = task.logSum + head.sums();
     const Rows allQueries = head.rows(task.qkv, 0);
     packHead(head.rows(task.qkv, 1), shape.tokens, shape.size, keys);
@@ -154,6 +179,8 @@ void attentionGradient(const AttentionGradientTask& task) {
       const Rows outputs{head.narrow(task.output) + first * wide, wide};
       const int64_t whole = wholeVectors(most);
       scoreRows<kRows>(head, task.qkv, keys, first, shares);
+      prefetchTokens(head, task.gradient, 1, first, kRows);
+      prefetchTokens(head, task.output, 1, first, kRows);
       dotRows<kRows>(gradients, values, padded, shape.size, whole, changes);
       float means[kRows];
       for (int r = 0; r < kRows; r++) {
@@ -161,6 +188,7 @@ void attentionGradient(const AttentionGradientTask& task) {
           return mul(loadSome(gradients[r] + d, part), loadSome(outputs[r] + d, part));
         });
       }
+      prefetchTokens(head, task.qkv, 3, first, kRows);
       const auto logs = spreadRows(logSum + first, count);
       const auto mean = spreadRows(means, count);
       const auto factor = spreadAs(mean, shape.factor);
@@ -173,10 +201,13 @@ void attentionGradient(const AttentionGradientTask& task) {
       float* toQueries = head.part(task.out, 0) + first * 3 * wide;
       const Rows keyRows = head.rows(task.qkv, 1);
       weighRows<kRows>({changes, padded}, keyRows, seen, shape.size, toQueries, 3 * wide);
-      extendRows<kRows>({changes, padded}, queries, seen, shape.size, head.part(task.out, 1),
-                        3 * wide);
-      extendRows<kRows>({shares, padded}, gradients, seen, shape.size, head.part(task.out, 2),
-                        3 * wide);
+      prefetchTokens(head, task.out, 3, first, kRows);
+      extendRows<kRows>({changes, padded}, queries, seen, shape.size, byKeys);
+      extendRows<kRows>({shares, padded}, gradients, seen, shape.size, byValues);
     });
+    for (int64_t t = 0; t < shape.tokens; t++) {
+      copy(byKeys + t * shape.size, head.part(task.out, 1) + t * 3 * wide, shape.size);
+      copy(byValues + t * shape.size, head.part(task.out, 2) + t * 3 * wide, shape.size);
+    }
   });
 }

@@ -44,21 +44,19 @@ struct Rows {
 // tokens. packed[d * padded + token] are the tokens' rows.
 template <int kRows, int kVectors>
 inline void dotBlock(Rows rows, const float* packed, int64_t padded, int64_t size, float* out) {
-  Vector sums[kRows][kVectors];
-  for (auto& row : sums) {
-    for (Vector& sum : row) sum = spread(0.0f);
-  }
-  for (int64_t d = 0; d < size; d++) {
-    Vector tokens[kVectors];
-    for (int v = 0; v < kVectors; v++) tokens[v] = load(packed + d * padded + v * kW);
-    for (int r = 0; r < kRows; r++) {
-      const Vector x = spread(rows[r][d]);
-      for (int v = 0; v < kVectors; v++) sums[r][v] = fma(x, tokens[v], sums[r][v]);
+  constexpr int kSums = kRows * kVectors;
+  Vector sums[kSums];
+#pragma GCC unroll 8
+  for (int i = 0; i < kSums; i++) sums[i] = spread(0.0f);
+#pragma GCC unroll 2
+  for (int64_t d = 0; d < size; d++, packed += padded) {
+#pragma GCC unroll 8
+    for (int i = 0; i < kSums; i++) {
+      sums[i] = fma(spread(rows[i / kVectors][d]), load(packed + i % kVectors * kW), sums[i]);
     }
   }
-  for (int r = 0; r < kRows; r++) {
-    for (int v = 0; v < kVectors; v++) store(out + r * padded + v * kW, sums[r][v]);
-  }
+#pragma GCC unroll 8
+  for (int i = 0; i < kSums; i++) store(out + i / kVectors * padded + i % kVectors * kW, sums[i]);
 }
 
 // dotBlock for whole vectors of at least `count` tokens.
@@ -129,14 +127,13 @@ inline void weighRows(Rows factors, Rows tokens, Seen seen, int64_t size, float*
 // tokens[token][d] += factors[r][token] · rows[r][d], a step of each chain for every query r in
 // ascending order, for the tokens that r sees.
 template <int kRows>
-inline void extendRows(Rows factors, Rows rows, Seen seen, int64_t size, float* tokens,
-                       int64_t stride) {
+inline void extendRows(Rows factors, Rows rows, Seen seen, int64_t size, float* tokens) {
   eachVectors(size, [&](int64_t d, auto vectors, int64_t part) {
     constexpr int kVectors = decltype(vectors)::kCount;
     Vector x[kRows][kVectors];
     for (int r = 0; r < kRows; r++) loadVectors(rows[r] + d, part, x[r]);
     const auto step = [&](int64_t token, int from) {
-      float* to = tokens + token * stride + d;
+      float* to = tokens + token * size + d;
       Vector sums[kVectors];
       loadVectors(to, part, sums);
       for (int r = from; r < kRows; r++) {

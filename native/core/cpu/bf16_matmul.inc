@@ -8,6 +8,7 @@
 
 // Panels of a block of a factor that is packed already: so many that 1024 columns are one block.
 constexpr int64_t kPanelsInPlace = 22;
+static_assert(kPanelsInPlace * kPanelColumns >= kBandsColumnsMax, "shared rows are one block");
 
 // Places in the depth of a packed block that a pair takes.
 constexpr int64_t kPairDepth = kPairs ? 1 : 2;

@@ -285,9 +285,7 @@ bool Decoder::disjoint(const Form& form, const Op& op) {
     const Value& written = at(op, out);
     for (int32_t other = 0; other < form.operandCount; other++) {
       if (other == out || op.operands[other] == -1) continue;
-      const Value& value = at(op, other);
-      if (written.bytes == 0 || value.bytes == 0) continue;
-      if (written.data < value.data + value.bytes && value.data < written.data + written.bytes) {
+      if (overlap(written, at(op, other))) {
         return refusal().because("output %d shares memory with value %d", op.operands[out],
                         op.operands[other]);
       }

@@ -52,6 +52,11 @@ struct Value {
   uint8_t* u8() const { return reinterpret_cast<uint8_t*>(data); }
 };
 
+// Whether two values share a byte.
+inline bool overlap(const Value& x, const Value& y) {
+  return x.bytes > 0 && y.bytes > 0 && x.data < y.data + y.bytes && y.data < x.data + x.bytes;
+}
+
 // Of a view: index i, below the sizes, is element offset + the sum of i · strides.
 struct View {
   int64_t offset = 0;

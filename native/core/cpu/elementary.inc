@@ -37,18 +37,13 @@ inline V expBounded(V x) {
   return mul(parts.p, powerOfTwo(parts.n));
 }
 
-// 2^n in two factors, so that subnormal results are rounded once.
+// 2^n in two factors, so that subnormal results are rounded once. At the limits the result is 0
+// and infinity already.
 template <typename V>
 inline V expOf(V x) {
-  const V max = spreadAs(x, kExpMax);
-  const V min = spreadAs(x, kExpMin);
-  V held = pickGreater(x, max, max, x);
-  held = pickGreater(min, held, min, held);
-  const auto [p, n] = expParts(held);
+  const auto [p, n] = expParts(atLeast(atMost(x, spreadAs(x, kExpMax)), spreadAs(x, kExpMin)));
   const V half = roundDown(mul(n, spreadAs(x, 0.5f)));
-  V y = mul(mul(p, powerOfTwo(half)), powerOfTwo(sub(n, half)));
-  y = pickGreater(x, max, spreadAs(x, __builtin_inff()), y);
-  return pickGreater(min, x, spreadAs(x, 0.0f), y);
+  return mul(mul(p, powerOfTwo(half)), powerOfTwo(sub(n, half)));
 }
 
 inline uint32_t bitsOf(float x) {
@@ -100,12 +95,6 @@ inline V polynomial(const double (&coefficients)[kCount], V x) {
 }
 
 template <typename V>
-inline V sizeOf(V x) {
-  const V zero = spreadAs(x, 0.0f);
-  return pickGreater(zero, x, sub(zero, x), x);
-}
-
-template <typename V>
 inline V withSign(V size, V x) {
   const V zero = spreadAs(x, 0.0f);
   return pickGreater(zero, x, sub(zero, size), size);
@@ -118,16 +107,16 @@ constexpr double kTanhP[] = {-0.3333332538604736,   0.13332995772361755,   -0.05
 template <typename V>
 inline V tanhOf(V x) {
   const V one = spreadAs(x, 1.0f);
-  const V size = sizeOf(x);
+  const V size = magnitude(x);
   const V z = mul(x, x);
   const V small = add(x, mul(x, mul(z, polynomial(kTanhP, z))));
-  const V max = spreadAs(x, 10.0f);
-  const V held = pickGreater(size, max, max, size);
+  const V held = atMost(size, spreadAs(x, 10.0f));
   const V t = sub(one, div(spreadAs(x, 2.0f), add(expBounded(add(held, held)), one)));
   const V y = pickGreater(spreadAs(x, 0.7f), size, small, withSign(t, x));
   return pickGreater(size, spreadAs(x, 0.0f), y, x);
 }
 
+constexpr float kErfSmall = 0.85f;
 constexpr double kErfQ[] = {0.12837916612625122,   -0.3761257529258728,   0.11282770335674286,
                             -0.026804570108652115, 0.0050542703829705715, -0.0006332609918899834};
 constexpr double kErfP[] = {0.00011469877790659666, 1.1280155181884766,    0.6366016268730164,
@@ -137,13 +126,13 @@ constexpr double kErfP[] = {0.00011469877790659666, 1.1280155181884766,    0.636
 // x + x Q(x^2) where x is small, else 1 - e^-P(|x|) with the sign of x.
 template <typename V>
 inline V erfOf(V x) {
-  const V size = sizeOf(x);
+  const V size = magnitude(x);
   const V small = add(x, mul(x, polynomial(kErfQ, mul(x, x))));
-  const V max = spreadAs(x, 4.0f);
-  const V held = pickGreater(size, max, max, size);
+  if (allBelow(size, kErfSmall)) return small;
+  const V held = atMost(size, spreadAs(x, 4.0f));
   const V power = sub(spreadAs(x, 0.0f), polynomial(kErfP, held));
   const V t = sub(spreadAs(x, 1.0f), expBounded(power));
-  return pickGreater(spreadAs(x, 0.85f), size, small, withSign(t, x));
+  return pickGreater(spreadAs(x, kErfSmall), size, small, withSign(t, x));
 }
 
 void tanhArray(const float* a, float* out, int64_t count) {

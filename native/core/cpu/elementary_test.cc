@@ -146,6 +146,20 @@ void specials() {
   });
 }
 
+// erf leaves out a branch that none of some neighbours takes: a NaN must not hide one that does.
+void neighbours() {
+  forEachLevel([](const Level& level) {
+    for (size_t places = 0; places < 64 * 64; places++) {
+      std::vector<float> a(64, 0.5f), found(64), expected(64);
+      a[places / 64] = std::nanf("");
+      a[places % 64] = -2;
+      level.kernels->erf(a.data(), found.data(), 64);
+      for (size_t i = 0; i < 64; i++) kScalarKernels.erf(&a[i], &expected[i], 1);
+      CHECK(differing(found, expected) == 0);
+    }
+  });
+}
+
 }  // namespace
 
 int main() {
@@ -154,5 +168,6 @@ int main() {
   sigmoids();
   waves();
   specials();
+  neighbours();
   return report();
 }

@@ -22,15 +22,7 @@ Load loadMap(const Engine& engine, const Op& op) {
 }
 
 void runMap(Engine& engine, const Op& op, const Piece& piece) {
-  const DecodedProgram& program = engine.program;
-  MapTask task{};
-  task.steps = program.steps.data() + op.stepsAt;
-  task.stepCount = op.steps;
-  task.constants = program.constants.data() + op.constantsAt;
-  task.constantCount = op.constants;
-  task.registerCount = op.registers;
-  task.scratch = engine.workspace.scratch(piece.lane);
-  setMapLoop(program, op, &task);
+  MapTask task = mapTask(engine.program, op, engine.workspace.scratch(piece.lane));
   // Functions of rows need whole ones.
   const int64_t chunks = op.passes > 0 ? 1 : chunksOf(task.length);
   Range part = piece.of(task.lastRow * chunks);

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <new>
 
+#include "epilogue.h"
 #include "form.h"
 #include "operations.h"
 
@@ -77,7 +78,7 @@ int64_t scratchFloats(const DecodedProgram& program) {
 
 // Floats that the program needs beside the packing buffers.
 int64_t besideFloats(const DecodedProgram& program) {
-  int64_t most = 0;
+  int64_t most = kMapScratchFloats;
   for (const Op& op : program.ops) most = std::max(most, convolutionScratch(program, op));
   return most;
 }
@@ -92,8 +93,12 @@ Outcome runOps(Engine& engine, Message* message) {
     engine.rowShares.reset(lanes);
     const Operation& operation = operationOf(op.kind);
     const uint32_t pieces = pieceCount(operation.load(engine, op), lanes);
+    // Where the product leaves lanes idle, the map may have work for them.
+    const bool fuses = static_cast<int>(pieces) == lanes && hasEpilogue(engine.program, i, pieces);
+    const Op* map = fuses ? &engine.program.ops[++i] : nullptr;
     engine.lanes.share(pieces, [&](uint32_t piece, int lane) {
-      operation.run(engine, op, {piece, pieces, lane});
+      if (fuses) runMatmulAndMap(engine, op, *map, {piece, pieces, lane});
+      else operation.run(engine, op, {piece, pieces, lane});
     });
     if (engine.lanes.stopped(0)) return Outcome::interrupted;
   }

@@ -33,6 +33,12 @@ struct Bands {
   int64_t lanes = 1;
 };
 
+// Called once for each band of a product's rows, as soon as its numbers are final.
+struct Finished {
+  void (*call)(void* context, const float* first, int64_t rows) = nullptr;
+  void* context = nullptr;
+};
+
 inline constexpr int64_t kBandsDepthMax = 512;
 inline constexpr int64_t kBandsColumnsMax = 1008;
 
@@ -61,6 +67,8 @@ struct ProductTask {
   // Of f32 only: where not null, laid out as out and added after the activation.
   const float* residual = nullptr;
   Bands bands = {};
+  // Of f32 only.
+  Finished finished = {};
 };
 
 using MatmulTask = ProductTask<float>;
@@ -154,7 +162,7 @@ struct AttentionShape {
   int64_t maskStrides[4] = {};
 
   // Floats of scratch that the gradient takes; the forward direction takes fewer.
-  int64_t scratchFloats() const { return (2 * size + 8) * ((tokens + 15) / 16 * 16); }
+  int64_t scratchFloats() const { return (4 * size + 8) * ((tokens + 15) / 16 * 16); }
 };
 
 // The heads [from, to).

@@ -18,7 +18,6 @@ constexpr int kPackRowsMinEvicted = 2 * kTileRows + 1;
 constexpr int kTransposeBlock = 8;
 
 inline Vector load(const float* from) { return _mm256_loadu_ps(from); }
-inline void store(float* to, Vector x) { _mm256_storeu_ps(to, x); }
 inline Vector spread(float x) { return _mm256_set1_ps(x); }
 inline Vector add(Vector x, Vector y) { return _mm256_add_ps(x, y); }
 inline Vector sub(Vector x, Vector y) { return _mm256_sub_ps(x, y); }
@@ -27,12 +26,17 @@ inline Vector div(Vector x, Vector y) { return _mm256_div_ps(x, y); }
 inline Vector fma(Vector x, Vector y, Vector z) { return _mm256_fmadd_ps(x, y, z); }
 inline Vector squareRoot(Vector x) { return _mm256_sqrt_ps(x); }
 inline Vector roundDown(Vector x) { return _mm256_floor_ps(x); }
+inline Vector magnitude(Vector x) { return _mm256_andnot_ps(spread(-0.0f), x); }
+inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) { return x > y ? a : b; }
 
-inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) {
-  return _mm256_blendv_ps(b, a, _mm256_cmp_ps(x, y, _CMP_GT_OQ));
+inline bool allGreater(Vector x, Vector y) {
+  return _mm256_movemask_ps(_mm256_cmp_ps(x, y, _CMP_GT_OQ)) == 0xff;
 }
 
-// The instructions give y where either is NaN.
+// The instructions give their second operand where either is NaN.
+inline Vector atLeast(Vector x, Vector min) { return _mm256_max_ps(min, x); }
+inline Vector atMost(Vector x, Vector max) { return _mm256_min_ps(max, x); }
+
 inline Vector larger(Vector x, Vector y) {
   return _mm256_blendv_ps(_mm256_max_ps(x, y), x, _mm256_cmp_ps(x, x, _CMP_UNORD_Q));
 }
@@ -42,10 +46,11 @@ inline Vector smaller(Vector x, Vector y) {
 }
 
 inline Vector powerOfTwo(Vector n) {
-  const __m256i bits = _mm256_castps_si256(add(n, spread(12582912.0f)));
-  return _mm256_castsi256_ps(
-      _mm256_slli_epi32(_mm256_add_epi32(bits, _mm256_set1_epi32(127)), 23));
+  const __m256i bits = _mm256_castps_si256(add(n, spread(12582912.0f + 127)));
+  return _mm256_castsi256_ps(_mm256_slli_epi32(bits, 23));
 }
+
+#include "store.inc"
 
 #include "transpose8.inc"
 

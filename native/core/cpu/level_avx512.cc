@@ -18,7 +18,6 @@ constexpr int kPackRowsMinEvicted = 400;
 constexpr int kTransposeBlock = 8;
 
 inline Vector load(const float* from) { return _mm512_loadu_ps(from); }
-inline void store(float* to, Vector x) { _mm512_storeu_ps(to, x); }
 inline Vector spread(float x) { return _mm512_set1_ps(x); }
 inline Vector add(Vector x, Vector y) { return _mm512_add_ps(x, y); }
 inline Vector sub(Vector x, Vector y) { return _mm512_sub_ps(x, y); }
@@ -26,6 +25,7 @@ inline Vector mul(Vector x, Vector y) { return _mm512_mul_ps(x, y); }
 inline Vector div(Vector x, Vector y) { return _mm512_div_ps(x, y); }
 inline Vector fma(Vector x, Vector y, Vector z) { return _mm512_fmadd_ps(x, y, z); }
 inline Vector squareRoot(Vector x) { return _mm512_sqrt_ps(x); }
+inline Vector magnitude(Vector x) { return _mm512_abs_ps(x); }
 
 inline Vector roundDown(Vector x) {
   return _mm512_roundscale_ps(x, _MM_FROUND_TO_NEG_INF | _MM_FROUND_NO_EXC);
@@ -35,7 +35,14 @@ inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) {
   return _mm512_mask_blend_ps(_mm512_cmp_ps_mask(x, y, _CMP_GT_OQ), b, a);
 }
 
-// The instructions give y where either is NaN.
+inline bool allGreater(Vector x, Vector y) {
+  return _mm512_cmp_ps_mask(x, y, _CMP_GT_OQ) == 0xffff;
+}
+
+// The instructions give their second operand where either is NaN.
+inline Vector atLeast(Vector x, Vector min) { return _mm512_max_ps(min, x); }
+inline Vector atMost(Vector x, Vector max) { return _mm512_min_ps(max, x); }
+
 inline Vector larger(Vector x, Vector y) {
   return _mm512_mask_mov_ps(_mm512_max_ps(x, y), _mm512_cmp_ps_mask(x, x, _CMP_UNORD_Q), x);
 }
@@ -45,10 +52,11 @@ inline Vector smaller(Vector x, Vector y) {
 }
 
 inline Vector powerOfTwo(Vector n) {
-  const __m512i bits = _mm512_castps_si512(add(n, spread(12582912.0f)));
-  return _mm512_castsi512_ps(
-      _mm512_slli_epi32(_mm512_add_epi32(bits, _mm512_set1_epi32(127)), 23));
+  const __m512i bits = _mm512_castps_si512(add(n, spread(12582912.0f + 127)));
+  return _mm512_castsi512_ps(_mm512_slli_epi32(bits, 23));
 }
+
+#include "store.inc"
 
 #include "transpose8.inc"
 

@@ -16,7 +16,6 @@ constexpr int kTransposeBlock = 8;
 constexpr bool kPairs = true;
 
 inline Vector load(const float* from) { return _mm512_loadu_ps(from); }
-inline void store(float* to, Vector x) { _mm512_storeu_ps(to, x); }
 inline Vector spread(float x) { return _mm512_set1_ps(x); }
 inline Vector add(Vector x, Vector y) { return _mm512_add_ps(x, y); }
 
@@ -28,6 +27,8 @@ inline Vector fma(Vector x, Vector y, Vector z) {
 inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) {
   return _mm512_mask_blend_ps(_mm512_cmp_ps_mask(x, y, _CMP_GT_OQ), b, a);
 }
+
+#include "store.inc"
 
 #include "transpose8.inc"
 

@@ -26,11 +26,16 @@ inline Vector mul(Vector x, Vector y) { return vmulq_f32(x, y); }
 inline Vector div(Vector x, Vector y) { return vdivq_f32(x, y); }
 inline Vector fma(Vector x, Vector y, Vector z) { return vfmaq_f32(z, x, y); }
 inline Vector squareRoot(Vector x) { return vsqrtq_f32(x); }
+inline Vector magnitude(Vector x) { return vabsq_f32(x); }
 inline Vector roundDown(Vector x) { return vrndmq_f32(x); }
 
 inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) {
   return vbslq_f32(vcgtq_f32(x, y), a, b);
 }
+
+inline bool allGreater(Vector x, Vector y) { return vminvq_u32(vcgtq_f32(x, y)) != 0; }
+inline Vector atLeast(Vector x, Vector min) { return pickGreater(min, x, min, x); }
+inline Vector atMost(Vector x, Vector max) { return pickGreater(x, max, max, x); }
 
 inline Vector larger(Vector x, Vector y) {
   return vbslq_f32(vornq_u32(vcgtq_f32(x, y), vceqq_f32(x, x)), x, y);

@@ -27,9 +27,13 @@ inline Vector mul(Vector x, Vector y) { return x * y; }
 inline Vector div(Vector x, Vector y) { return x / y; }
 inline Vector fma(Vector x, Vector y, Vector z) { return __builtin_fmaf(x, y, z); }
 inline Vector squareRoot(Vector x) { return __builtin_sqrtf(x); }
+inline Vector magnitude(Vector x) { return __builtin_fabsf(x); }
 inline Vector roundDown(Vector x) { return __builtin_floorf(x); }
 inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) { return x > y ? a : b; }
 
+inline bool allGreater(Vector x, Vector y) { return x > y; }
+inline Vector atLeast(Vector x, Vector min) { return pickGreater(min, x, min, x); }
+inline Vector atMost(Vector x, Vector max) { return pickGreater(x, max, max, x); }
 inline Vector larger(Vector x, Vector y) { return x > y || x != x ? x : y; }
 inline Vector smaller(Vector x, Vector y) { return x < y || x != x ? x : y; }
 

@@ -41,7 +41,7 @@ void runMapStep(const MapStep& step, const Place* places, int64_t count) {
   const Place y = places[step.of[1]];
   switch (step.function) {
     case ElementFunction::copy:
-      return mapOne(x.at, out, count, [](Vector u) { return u; });
+      return copy(x.at, out, count);
     case ElementFunction::add:
       return mapPlaces(x, y, out, count, [](Vector u, Vector v) { return add(u, v); });
     case ElementFunction::subtract:
@@ -187,8 +187,18 @@ struct MapRun {
     }
   }
 
+  // Most steps of a chain touch registers alone, and memory would stand still meanwhile: so each
+  // step asks for its share of the next strip.
   void runSteps(int64_t count) {
-    for (int s = 0; s < task.stepCount; s++) runMapStep(task.steps[s], places, count);
+    const int steps = task.stepCount;
+    const int64_t share = steps > 1 ? (count / kLineFloats / steps + 1) * kLineFloats : 0;
+    for (int s = 0; s < steps; s++) {
+      const int64_t ahead = lesser(share, count - s * share);
+      for (int i = 0; ahead > 0 && i < task.inputCount + task.outCount; i++) {
+        prefetchRow(places[i].at + count + s * share, ahead);
+      }
+      runMapStep(task.steps[s], places, count);
+    }
   }
 };
 

@@ -27,32 +27,6 @@ const Value& valueOf(const DecodedProgram& program, const Op& op, int32_t operan
   return program.values[static_cast<size_t>(op.operands[operand])];
 }
 
-}  // namespace
-
-void broadcastStrides(const Value& value, int32_t rank, int64_t* strides) {
-  int64_t step = 1;
-  for (int32_t axis = rank - 1; axis >= 0; axis--) {
-    const int32_t own = axis - (rank - value.rank);
-    const int64_t size = own >= 0 ? value.sizes[own] : 1;
-    strides[axis] = size == 1 ? 0 : step;
-    step *= size;
-  }
-}
-
-uint32_t mapRowLength(const DecodedProgram& program, const Op& op) {
-  const auto last = [&](int32_t operand) -> uint32_t {
-    const Value& value = valueOf(program, op, operand);
-    return value.rank == 0 ? 1 : value.sizes[value.rank - 1];
-  };
-  for (int32_t o = 0; o < op.outs; o++) {
-    if ((op.rowOuts >> o & 1) == 0) return last(op.inputs + o);
-  }
-  for (int32_t i = 0; i < op.inputs; i++) {
-    if (last(i) != 1) return last(i);
-  }
-  return 1;
-}
-
 void setMapLoop(const DecodedProgram& program, const Op& op, MapTask* task) {
   const auto at = [&](int32_t operand) -> const Value& { return valueOf(program, op, operand); };
   task->inputCount = op.inputs;
@@ -86,6 +60,44 @@ void setMapLoop(const DecodedProgram& program, const Op& op, MapTask* task) {
   task->to = task->length;
   task->passes = op.passes;
   task->rowOuts = static_cast<uint32_t>(op.rowOuts);
+}
+
+}  // namespace
+
+void broadcastStrides(const Value& value, int32_t rank, int64_t* strides) {
+  int64_t step = 1;
+  for (int32_t axis = rank - 1; axis >= 0; axis--) {
+    const int32_t own = axis - (rank - value.rank);
+    const int64_t size = own >= 0 ? value.sizes[own] : 1;
+    strides[axis] = size == 1 ? 0 : step;
+    step *= size;
+  }
+}
+
+uint32_t mapRowLength(const DecodedProgram& program, const Op& op) {
+  const auto last = [&](int32_t operand) -> uint32_t {
+    const Value& value = valueOf(program, op, operand);
+    return value.rank == 0 ? 1 : value.sizes[value.rank - 1];
+  };
+  for (int32_t o = 0; o < op.outs; o++) {
+    if ((op.rowOuts >> o & 1) == 0) return last(op.inputs + o);
+  }
+  for (int32_t i = 0; i < op.inputs; i++) {
+    if (last(i) != 1) return last(i);
+  }
+  return 1;
+}
+
+MapTask mapTask(const DecodedProgram& program, const Op& op, float* scratch) {
+  MapTask task{};
+  task.steps = program.steps.data() + op.stepsAt;
+  task.stepCount = op.steps;
+  task.constants = program.constants.data() + op.constantsAt;
+  task.constantCount = op.constants;
+  task.registerCount = op.registers;
+  task.scratch = scratch;
+  setMapLoop(program, op, &task);
+  return task;
 }
 
 }  // namespace ganglion::cpu

@@ -10,7 +10,7 @@ namespace ganglion::cpu {
 // Elements of a row of a map with functions of rows.
 uint32_t mapRowLength(const DecodedProgram& program, const Op& op);
 
-// Sets inputs, outs, length, rank, sizes, strides and inStep, and the range to be all of it.
-void setMapLoop(const DecodedProgram& program, const Op& op, MapTask* task);
+// The whole of a map, with its steps.
+MapTask mapTask(const DecodedProgram& program, const Op& op, float* scratch);
 
 }  // namespace ganglion::cpu

@@ -85,6 +85,11 @@ void addRows(const float* a, const float* b, int64_t stride, int64_t columns, fl
   }
 }
 
+inline void finish(const MatmulTask& task, int64_t row, int64_t rows) {
+  const auto [call, context] = task.finished;
+  if (call != nullptr) call(context, task.out + row * task.strideOut, rows);
+}
+
 void rowProduct(const MatmulTask& task) {
   constexpr int kDepth = 8;
   const int64_t stepA = task.transposeA ? task.strideA : 1;
@@ -113,6 +118,7 @@ void rowProduct(const MatmulTask& task) {
     }
     if (task.residual != nullptr) addResidual(task, out, 1, columns);
   }
+  finish(task, 0, 1);
 }
 
 void matmul(const MatmulTask& task) {
@@ -146,6 +152,8 @@ void matmul(const MatmulTask& task) {
           if (polling.stopsAfter(block.rows * block.panelColumns * block.depth)) return;
           runPanel(task, block, j);
         }
+        const bool last = depthAt + block.depth == task.k && column + block.columns == task.n;
+        if (last) finish(task, block.row, block.rows);
       }
       depthAt += block.depth;
     } while (depthAt < task.k);

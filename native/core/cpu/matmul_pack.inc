@@ -61,7 +61,7 @@ int64_t packPanels(const float* from, int64_t stride, int64_t count, int64_t dep
         float* target = to + j * depth + k * kStep;
         prefetchRow(source + kRows * stride, kStep);
         if constexpr (kStep % kW != 0) __builtin_memcpy(target, source, sizeof(float) * kStep);
-        else mapOne(source, target, kStep, [](Vector x) { return x; });
+        else copy(source, target, kStep);
       }
     }
   }

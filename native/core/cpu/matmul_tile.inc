@@ -27,11 +27,11 @@ constexpr int kMaxVectors = 8;
 // The sums before the first block.
 constexpr float kZeros[kMaxVectors * kWidth] = {};
 
-// After the last block: the bias is added, and relu taken.
-template <int kRows, int kVectors>
-void finishTile(const Tile& t) {
+// After the last block: the bias is added, and relu taken. Inlined, it would be half of each tile.
+template <int kVectors>
+[[gnu::noinline]] void finishTile(const Tile& t, int rows) {
   const Vector zero = spread(0.0f);
-  for (int r = 0; r < kRows; r++) {
+  for (int r = 0; r < rows; r++) {
     float* out = t.out + r * t.outStride;
     for (int v = 0; v < kVectors; v++) {
       Vector x = load(out + v * kW);
@@ -58,6 +58,7 @@ void tile(const Tile& t) {
   const float* b = t.b;
   const float* next = t.next;
   int64_t k = 0;
+  const int64_t span = (t.depth + 4 * kRows - 1) / (4 * kRows) * 4;  // whole unrolled rounds
   // A row of the next tile at a time: all at once they would hold up the loads of a and b.
 #pragma GCC unroll 1
   for (int row = 1; row <= kRows; row++) {
@@ -65,7 +66,7 @@ void tile(const Tile& t) {
       __builtin_prefetch(next + line, 1);
     }
     next += t.outStride;
-    const int64_t end = t.depth * row / kRows;
+    const int64_t end = lesser(t.depth, k + span);
 #pragma GCC unroll 4
     for (; k < end; k++) {
       Vector columns[kVectors];
@@ -83,7 +84,7 @@ void tile(const Tile& t) {
   for (int i = 0; i < kSums; i++) {
     store(t.out + i / kVectors * t.outStride + i % kVectors * kW, sums[i]);
   }
-  if (t.bias != nullptr || t.relu) finishTile<kRows, kVectors>(t);
+  if (t.bias != nullptr || t.relu) finishTile<kVectors>(t, kRows);
 }
 
 using TileKernel = void (*)(const Tile&);

@@ -37,7 +37,7 @@ void normalize(const NormalizeTask& task) {
              }) / n;
       mapOne(a, out, task.columns, [=](Vector x) { return sub(x, spread(mean)); });
     } else {
-      mapOne(a, out, task.columns, [](Vector x) { return x; });
+      copy(a, out, task.columns);
     }
     const float squares = laneSum(task.columns, [=](int64_t at, int64_t count) {
       const Vector d = loadSome(out + at, count);

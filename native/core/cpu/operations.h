@@ -15,6 +15,8 @@ struct Operation {
 extern const Operation kMatmulOperation;
 extern const Operation kBatchMatmulOperation;
 extern const Operation kShardMatmulOperation;
+// A piece of a matmul and of its epilogue.
+void runMatmulAndMap(Engine& engine, const Op& product, const Op& map, const Piece& piece);
 // convolutions.cc
 extern const Operation kConv2dOperation;
 extern const Operation kConv2dGradientOperation;

@@ -1,5 +1,6 @@
 // Matrix products: a part is a block of the output. What a lane packs, it packs for itself.
 #include "blocks.h"
+#include "epilogue.h"
 #include "operations.h"
 
 namespace ganglion::cpu {
@@ -222,6 +223,13 @@ void runShardMatmul(Engine& engine, const Op& op, const Piece& piece) {
 }
 
 }  // namespace
+
+void runMatmulAndMap(Engine& engine, const Op& product, const Op& map, const Piece& piece) {
+  Epilogue epilogue(engine, product, map, piece.lane);
+  MatmulTask task = matmulTask<float>(engine, product);
+  task.finished = epilogue.finished();
+  runShare(engine, task, piece);
+}
 
 const Operation kMatmulOperation{loadMatmul, runMatmul};
 const Operation kBatchMatmulOperation{loadBatchMatmul, runBatchMatmul};

@@ -27,6 +27,15 @@ inline Quad mul(Quad x, Quad y) {
 inline Quad div(Quad x, Quad y) {
   return mapQuads(x, y, [](Vector u, Vector v) { return div(u, v); });
 }
+inline Quad atLeast(Quad x, Quad min) {
+  return mapQuads(x, min, [](Vector u, Vector v) { return atLeast(u, v); });
+}
+inline Quad atMost(Quad x, Quad max) {
+  return mapQuads(x, max, [](Vector u, Vector v) { return atMost(u, v); });
+}
+inline Quad magnitude(Quad x) {
+  return mapQuad(x, [](Vector u) { return magnitude(u); });
+}
 inline Quad roundDown(Quad x) {
   return mapQuad(x, [](Vector u) { return roundDown(u); });
 }
@@ -36,6 +45,12 @@ inline Quad powerOfTwo(Quad x) {
 inline Quad pickGreater(Quad x, Quad y, Quad a, Quad b) {
   return {pickGreater(x.a, y.a, a.a, b.a), pickGreater(x.b, y.b, a.b, b.b),
           pickGreater(x.c, y.c, a.c, b.c), pickGreater(x.d, y.d, a.d, b.d)};
+}
+
+// Whether all numbers are below the limit; a NaN may count as either.
+inline bool allBelow(Vector x, float limit) { return allGreater(spread(limit), x); }
+inline bool allBelow(Quad x, float limit) {
+  return allBelow(atLeast(atLeast(atLeast(x.a, x.b), x.c), x.d), limit);
 }
 
 // The constant in the width of the first argument.

@@ -99,8 +99,7 @@ inline void sumPanel(const ShardSum& sum, const Block& block, int64_t j) {
     chainPanel(sum, block, j, columns, shard, entries, whole ? out : nullptr);
   }
   for (int64_t i = 0; !whole && i < block.rows; i++) {
-    mapOne(entries + i * kTileColumns, out + i * task.strideOut, columns,
-           [](Vector x) { return x; });
+    copy(entries + i * kTileColumns, out + i * task.strideOut, columns);
   }
 }
 

@@ -39,13 +39,13 @@ inline V turned(V x, float first) {
   const V y = pickGreater(odd, half, cosine, sine);
   const V signedY = pickGreater(quarter, spreadAs(x, 1.0f), sub(spreadAs(x, 0.0f), y), y);
   const V most = spreadAs(x, static_cast<float>(kLargestAngle));
-  return pickGreater(sizeOf(x), most, spreadAs(x, __builtin_nanf("")), signedY);
+  return pickGreater(magnitude(x), most, spreadAs(x, __builtin_nanf("")), signedY);
 }
 
 // Zeros keep their sign.
 template <typename V>
 inline V sinOf(V x) {
-  return pickGreater(sizeOf(x), spreadAs(x, 0.0f), turned(x, 0), x);
+  return pickGreater(magnitude(x), spreadAs(x, 0.0f), turned(x, 0), x);
 }
 
 void sinArray(const float* a, float* out, int64_t count) {

@@ -38,6 +38,10 @@ inline void mapTwo(const float* a, const float* b, float* out, int64_t count, Ea
   storePart(out + i, each(loadPart(a + i, rest, 0), loadPart(b + i, rest, 0)), rest);
 }
 
+inline void copy(const float* from, float* to, int64_t count) {
+  mapOne(from, to, count, [](Vector x) { return x; });
+}
+
 inline void fill(float* to, float x, int64_t count) {
   for (int64_t i = 0; i < count; i++) to[i] = x;
 }

@@ -1,6 +1,6 @@
 // Scratch memory of one environment's kernels, a part for each lane: the packing buffers of matrix
-// products and beside them the windows of convolutions, or the registers of maps, or the packed
-// heads of attention.
+// products and beside them the windows of convolutions or the registers of an epilogue, or the
+// registers of maps, or the packed heads of attention.
 //
 // WORKSPACE-1: one lane uses a part, and only in a call of its environment.
 // WORKSPACE-2: it holds at most what its level's table names and its largest program needs, and

@@ -33,6 +33,8 @@ inline Vector sub(Vector x, Vector y) { return x - y; }
 inline Vector mul(Vector x, Vector y) { return x * y; }
 inline Vector div(Vector x, Vector y) { return x / y; }
 inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) { return x > y ? a : b; }
+inline Vector atLeast(Vector x, Vector min) { return pickGreater(min, x, min, x); }
+inline Vector atMost(Vector x, Vector max) { return pickGreater(x, max, max, x); }
 inline Vector larger(Vector x, Vector y) { return (x > y) | (x != x) ? x : y; }
 inline Vector smaller(Vector x, Vector y) { return (x < y) | (x != x) ? x : y; }
 
@@ -43,6 +45,15 @@ inline Vector fma(Vector x, Vector y, Vector z) {
 inline Vector squareRoot(Vector x) {
   for (int i = 0; i < kWidth; i++) x[i] = __builtin_sqrtf(x[i]);
   return x;
+}
+inline Vector magnitude(Vector x) {
+  for (int i = 0; i < kWidth; i++) x[i] = __builtin_fabsf(x[i]);
+  return x;
+}
+inline bool allGreater(Vector x, Vector y) {
+  bool all = true;
+  for (int i = 0; i < kWidth; i++) all = all && x[i] > y[i];
+  return all;
 }
 inline Vector roundDown(Vector x) {
   for (int i = 0; i < kWidth; i++) x[i] = __builtin_floorf(x[i]);

@@ -23,6 +23,16 @@ test('PLACEMENT-1: a chain needs two places, never one', () => {
   expect(sizeBytes).toBe(128);
 });
 
+test('PLACEMENT-3: the map of a product does not lie over its factors', () => {
+  const flags = { transposeA: false, transposeB: false, activation: 'none' } as const;
+  const values = [INPUT, temporary(16), temporary(16), temporary(16), OUTPUT];
+  const program: Program = {
+    values: values.map((value) => ({ ...value, shape: [4, 4] })),
+    ops: [relu(0, 1), { kind: 'matmul', a: 1, b: 0, out: 2, ...flags }, relu(2, 3), relu(3, 4)],
+  };
+  expect([...placeTemporaries(program).offsets]).toEqual([[1, 0], [2, 64], [3, 128]]);
+});
+
 test('PLACEMENT-1: reading a part keeps the whole alive', () => {
   const program: Program = {
     values: [INPUT, temporary(32), temporary(16), temporary(16, { of: 1, offset: 16 }), OUTPUT],

@@ -8,6 +8,8 @@ import { byteLength } from '../shape.js';
  * PLACEMENT-1: two temporaries share bytes only if the one is read for the last time before the
  *   operation that writes the other; so no operation's output lies over its operands.
  * PLACEMENT-2: offsets are multiples of 64.
+ * PLACEMENT-3: what a product of f32 reads lasts through a map that follows it, so that kernels may
+ *   run the two as one.
  */
 export interface Placement {
   readonly sizeBytes: number;
@@ -29,8 +31,10 @@ export function placeTemporaries(program: Program): Placement {
   const lastUse = new Map<ValueId, number>();
   program.ops.forEach((op, index) => {
     const { reads, writes } = operandsOf(op);
+    const isFused = op.kind === 'matmul' && program.values[op.a]?.dtype === 'f32' &&
+      program.ops[index + 1]?.kind === 'map';
     for (const id of [...reads, ...writes]) {
-      lastUse.set(program.values[id]?.part?.of ?? id, index);
+      lastUse.set(program.values[id]?.part?.of ?? id, isFused ? index + 1 : index);
     }
   });
   const offsets = new Map<ValueId, number>();

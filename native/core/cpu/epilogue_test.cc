@@ -1,0 +1,68 @@
+// EPILOGUE-1: a product and the map after it leave memory as they do one after the other.
+#include "cpu/epilogue.h"
+
+#include "cpu/operations.h"
+#include "testing/check.h"
+#include "testing/program_words.h"
+
+using namespace ganglion::cpu;
+using namespace ganglion::testing;
+
+namespace {
+
+// What the map multiplies the product by, or where it writes.
+enum class Map { byMatrix, byRow, byColumn, byOwnRow, byShifted, overA, overB };
+
+void compare(int32_t m, int32_t k, int32_t n, Map map, bool fuses) {
+  const auto floats = static_cast<uint32_t>(std::max({m * k, k * n, m * n}));
+  const auto at = [&](uint32_t place) { return 4 * floats * place; };
+  ProgramWords program;
+  const int32_t a = program.value({m, k}, 0, at(0));
+  const int32_t b = program.value({k, n}, 0, at(1));
+  const int32_t product = program.value({m, n}, 0, at(2));
+  const int32_t other = map == Map::byRow       ? program.value({n}, 0, at(3))
+                        : map == Map::byColumn  ? program.value({m, 1}, 0, at(3))
+                        : map == Map::byOwnRow  ? program.value({n}, 0, at(2))
+                        : map == Map::byShifted ? program.value({m, n}, 0, at(2) + 4)
+                                                : program.value({m, n}, 0, at(3));
+  const uint32_t place = map == Map::overA ? 0 : map == Map::overB ? 1 : 4;
+  program.op(OpKind::matmul, {a, b, product, -1, -1, 0});
+  program.map(ElementFunction::multiply, {product, other}, program.value({m, n}, 0, at(place)));
+  const std::vector<int32_t> words = program.words();
+  const std::vector<float> before = randomFloats(1, 5 * floats);
+  forEachLevel([&](const Level& level) {
+    std::vector<float> memory = before;
+    Engine engine;
+    engine.level = &level;
+    engine.arenas.arenas[0] = {reinterpret_cast<char*>(memory.data()), at(5)};
+    Message message;
+    CHECK(decode(words.data(), words.size(), engine.arenas, &engine.program, &message));
+    CHECK(engine.workspace.reserve(*level.kernels, kMapScratchFloats, 1));
+    CHECK(hasEpilogue(engine.program, 0, 1) == fuses);
+    for (const Op& op : engine.program.ops) operationOf(op.kind).run(engine, op, {0, 1, 0});
+    const std::vector<float> expected = memory;
+    for (const int lanes : {1, 3}) {
+      std::copy(before.begin(), before.end(), memory.begin());
+      CHECK(engine.lanes.resize(lanes, false));
+      CHECK(run(&engine, words.data(), words.size(), &message) == Outcome::done);
+      if (CHECK(differing(memory, expected) == 0)) continue;
+      printf("  %s, %d x %d x %d, map %d\n", level.name, m, k, n, static_cast<int>(map));
+    }
+  });
+}
+
+}  // namespace
+
+int main() {
+  // Among them: several blocks of columns, of k and of rows, and a block of more than one poll.
+  const int32_t sizes[][3] = {{1, 1, 1},    {1, 9, 1030},  {5, 0, 7},  {9, 60, 1030},
+                              {13, 520, 9}, {301, 60, 49}, {530, 1, 500}};
+  for (const auto& [m, k, n] : sizes) {
+    for (const Map map : {Map::byMatrix, Map::byRow, Map::byColumn}) compare(m, k, n, map, true);
+  }
+  for (const Map map : {Map::byOwnRow, Map::byShifted, Map::overA, Map::overB}) {
+    compare(100, 40, 49, map, false);
+  }
+  compare(0, 3, 5, Map::byMatrix, false);
+  return report();
+}

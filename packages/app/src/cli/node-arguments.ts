@@ -25,6 +25,7 @@ export const NODE_HELP: string = `\
   --id ID           of this node, unlike every other's
   --listen ADDRESS  tcp://host:port, ws://host:port or unix:/path
                     (default: ${LISTEN})
+  --public ADDRESS  where other nodes reach this one (default: as --listen)
   --join ADDRESSES  of other nodes, with commas between
   --found           found the cluster; on one node, once
   --expect N        found the cluster when so many nodes have met, 1 to ${NODES_MAX}
@@ -39,6 +40,7 @@ export const NODE_HELP: string = `\
 const OPTIONS = {
   id: { type: 'string' },
   listen: { type: 'string' },
+  public: { type: 'string' },
   join: { type: 'string' },
   found: { type: 'boolean' },
   expect: { type: 'string' },
@@ -89,6 +91,7 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
   if (id === '' && !help) throw usage('node needs --id, a name of its own in the cluster');
   const workers = integer('workers', WORKERS_MAX);
   const secretFile = text('secret-file');
+  const publicAddress = text('public');
   const module = script === undefined ? undefined : resolve(script);
   return {
     help,
@@ -97,6 +100,7 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
       id,
       cluster: text('cluster') ?? CLUSTER,
       listen: text('listen') ?? LISTEN,
+      ...(publicAddress !== undefined && { publicAddress }),
       seeds: (text('join') ?? '').split(',').filter((address) => address !== ''),
       bootstrap: expect === undefined ? isFounder : { expect },
       ...(secretFile !== undefined && { secretFile: resolve(secretFile) }),

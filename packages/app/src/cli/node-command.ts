@@ -64,9 +64,10 @@ export async function runNode(
     if (event.kind === 'ended') end.abort(new AppError('APP_NODE_ENDED', event.text));
     else tell(terminal, event);
   };
+  const { id, cluster, listen, seeds = [] } = options;
+  if (seeds.length > 0) terminal.labelled('joining', `cluster ${cluster} at ${seeds.join(', ')}`);
   const system = await createNode({ ...options, system: { ...options.system, onEvent } });
   const stop = interrupted(end.signal);
-  const { id, cluster, listen } = options;
   terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
   if (system.nodes().length < 2) terminal.labelled('cluster', TOO_FEW, 'yellow');
   try {

@@ -12,6 +12,12 @@ export interface NodeOptions {
   /** Where this node listens: `tcp://host:port`, `ws://host:port` or `unix:/path`. */
   readonly listen: string;
   /**
+   * Where the others reach it, behind a port mapping for example. Needed if it listens on all
+   * addresses of its machine.
+   * @default `listen`
+   */
+  readonly publicAddress?: string;
+  /**
    * Addresses of nodes to get to know the others by; some of them may be down.
    * @default none
    */
@@ -40,11 +46,12 @@ export interface NodeOptions {
 }
 
 /** What the control thread needs of them. */
-export type NodePlace = Required<Omit<NodeOptions, 'system' | 'secretFile'>> &
-  Pick<NodeOptions, 'secretFile'>;
+export type NodePlace = Required<Omit<NodeOptions, 'system' | 'secretFile' | 'publicAddress'>> &
+  Pick<NodeOptions, 'secretFile' | 'publicAddress'>;
 
 const KEYS: readonly string[] = [
-  'id', 'cluster', 'listen', 'seeds', 'bootstrap', 'secretFile', 'folder', 'root', 'system',
+  'id', 'cluster', 'listen', 'publicAddress', 'seeds', 'bootstrap', 'secretFile', 'folder', 'root',
+  'system',
 ];
 const TEXTS = ['id', 'cluster', 'listen', 'folder', 'root'] as const;
 

@@ -15,6 +15,7 @@ export const place: ActorCluster = cluster(import.meta.url, 'place', async (comp
     id: node.id,
     cluster: node.cluster,
     address: node.listen,
+    ...(node.publicAddress !== undefined && { publicAddress: node.publicAddress }),
     transport: await transportOf(node),
     discovery: seeds(node.seeds),
     bootstrap: node.bootstrap,

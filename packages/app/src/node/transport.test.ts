@@ -23,10 +23,21 @@ it('an address that other machines reach needs a secret', async () => {
   writeFileSync(secret, 'a secret of many bytes\n');
   for (const listen of ['tcp://127.0.0.1:1', 'ws://localhost:1', 'tcp://[::1]:1', 'unix:/x'])
     await transportOf(placeOf(node(listen)));
-  for (const listen of ['tcp://0.0.0.0:1', 'ws://10.0.0.1:1', 'tcp://127.example.org:1']) {
+  for (const listen of ['tcp://10.0.0.1:1', 'ws://10.0.0.1:1', 'tcp://127.example.org:1']) {
     await expect(transportOf(placeOf(node(listen)))).rejects.toThrow('so the node needs a secret');
     await transportOf(placeOf(node(listen.replace('ws:', 'wss:'), secret)));
   }
+});
+
+it.each(['tcp://0.0.0.0:1', 'tcp://[::]:1'])('%s needs a public address too', async (listen) => {
+  const secret = join(folder, 'secret');
+  writeFileSync(secret, 'a secret of many bytes');
+  const start = (...flags: string[]) => transportOf(
+    placeOf(parseNodeArguments(['node', '--id=a', '--listen', listen, ...flags]).options));
+  await expect(start('--public=tcp://127.0.0.1:1')).rejects.toThrow('needs a secret');
+  for (const flags of [[], ['--public=ws://a:1']])
+    await expect(start('--secret-file', secret, ...flags)).rejects.toThrow('a public address');
+  await start('--secret-file', secret, '--public=tcp://a:1');
 });
 
 it('a secret that is short or not there is refused, and not shown', async () => {

@@ -20,6 +20,8 @@ const ws: Create = (security) => wsTransport(security && { security });
 const TRANSPORTS: ReadonlyMap<string, Create> =
   new Map([['tcp:', tcp], ['unix:', unix], ['ws:', ws], ['wss:', ws]]);
 
+const ALL_ADDRESSES: ReadonlySet<string> = new Set(['0.0.0.0', '[::]']);
+
 function invalid(message: string): AppError {
   return new AppError('APP_OPTION_INVALID', message);
 }
@@ -35,15 +37,20 @@ async function securityOf(file: string | undefined): Promise<Security | undefine
   return sharedSecret(secret.trim());
 }
 
+function hostOf(address: string): string {
+  return URL.canParse(address) ? new URL(address).hostname : '';
+}
+
 /** Whether only this machine reaches an address. */
 function isLocal(address: string): boolean {
   if (address.startsWith('unix:')) return true;
-  const host = URL.canParse(address) ? new URL(address).hostname : '';
+  const host = hostOf(address);
   return host === 'localhost' || host === '[::1]' || (isIPv4(host) && host.startsWith('127.'));
 }
 
 /** @throws AppError APP_OPTION_INVALID; RuntimeError RUNTIME_OPTION_INVALID for a short secret */
-export async function transportOf({ listen, secretFile }: NodePlace): Promise<Transport> {
+export async function transportOf(place: NodePlace): Promise<Transport> {
+  const { listen, publicAddress = listen, secretFile } = place;
   const scheme = /^[a-z]+:/.exec(listen)?.[0] ?? '';
   const create = TRANSPORTS.get(scheme);
   if (create === undefined) {
@@ -53,6 +60,10 @@ export async function transportOf({ listen, secretFile }: NodePlace): Promise<Tr
   const security = await securityOf(secretFile);
   if (security === undefined && !isLocal(listen)) {
     throw invalid(`other machines reach ${listen}, so the node needs a secret file`);
+  }
+  if (!publicAddress.startsWith(scheme) || ALL_ADDRESSES.has(hostOf(publicAddress))) {
+    throw invalid(`other nodes cannot reach this one at ${publicAddress}: ` +
+      `it needs a public address with ${scheme} and one host`);
   }
   return create(security);
 }

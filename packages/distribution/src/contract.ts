@@ -96,6 +96,8 @@ export interface ConsensusStatus {
   readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'observer';
   readonly leader: string | undefined;
   readonly committedIndex: number;
+  /** Of `raft()`: the same place, counted in the entries of its log. */
+  readonly committedEntry?: number;
 }
 
 /** A change of the members that agree. */

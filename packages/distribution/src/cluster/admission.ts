@@ -83,7 +83,11 @@ export class Admission {
     const reason = await this.admit(node);
     if (reason !== undefined) send(address, { kind: 'refused', boot, reason });
     else if (log.registry.has(node)) {
-      send(address, { kind: 'joined', cluster, boot, snapshot: log.snapshot });
+      const { committedIndex, committedEntry } = consensus.status();
+      // A registry that was taken over from another node may be ahead of this one's log.
+      if (committedEntry !== undefined && committedIndex < log.index) return;
+      const entry = committedEntry ?? 0;
+      send(address, { kind: 'joined', cluster, boot, snapshot: log.snapshot, entry });
     } else if (consensus.status().leader === undefined) send(address, { kind: 'waiting', asked });
   }
 

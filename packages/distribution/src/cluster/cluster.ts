@@ -122,13 +122,13 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   receiver = entrance;
   const snapshot = clusterId() === undefined ? await entrance.pass() : undefined;
 
-  const { start, isFounder, joinedIndex } = disk.record;
+  const { start, isFounder, joinedIndex, joinedEntry } = disk.record;
   const swim = swimNode({ ...options.timings, id, address, start, random });
   const founders = isFounder ? [id] : [];
   const group = { id, cluster: disk.record.clusterId, founders };
   const log = await (options.consensus?.(group) ?? raft({
     ...options.compaction,
-    id, founders, storage, clock, timers, random,
+    id, founders, joinedEntry, storage, clock, timers, random,
     address: port.address,
     addressOf: (other) => swim.member(other)?.address,
     isAlive: (other) => swim.member(other)?.state === 'alive',

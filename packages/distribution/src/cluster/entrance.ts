@@ -38,7 +38,7 @@ export class Entrance {
   readonly #seekers: Seekers;
   /** Addresses without a cluster, as they said or because nobody is there. */
   readonly #settled = new Set<string>();
-  #joined: { readonly cluster: string; readonly snapshot: RegistrySnapshot } | undefined;
+  #joined: Extract<ClusterMessage, { readonly kind: 'joined' }> | undefined;
   #error: Error | undefined;
   /** Why the last connection could not be made, as the end of a sentence. */
   #failure = '';
@@ -69,8 +69,8 @@ export class Entrance {
         await disk.write({ start: this.#earlierStarts + 1 });
       }
       if (this.#joined === undefined) continue;
-      const { cluster, snapshot } = this.#joined;
-      await disk.write({ clusterId: cluster, joinedIndex: snapshot.index });
+      const { cluster, snapshot, entry } = this.#joined;
+      await disk.write({ clusterId: cluster, joinedIndex: snapshot.index, joinedEntry: entry });
       return snapshot;
     }
     throw this.#unreachable();

@@ -16,7 +16,10 @@ const messages: readonly ClusterMessage[] = [
   { kind: 'waiting', asked: 'at b' },
   { kind: 'earlierStarts', boot: 'b', starts: 3 },
   { kind: 'refused', boot: 'b', reason: 'no' },
-  { kind: 'joined', cluster: 'c', boot: 'b', snapshot: { index: 3, changedIndex: 2, registry } },
+  {
+    kind: 'joined', cluster: 'c', boot: 'b', entry: 5,
+    snapshot: { index: 3, changedIndex: 2, registry },
+  },
   { kind: 'memberCheck', cluster: 'c', node, address: 'at a', index: 4 },
   { kind: 'digest', cluster: 'c', from: 'a', address: 'at a', digest: { index: 2, hash: 'h' } },
   { kind: 'noMember', cluster: 'c', boot: 'b' },
@@ -72,7 +75,7 @@ describe('a message of the cluster', () => {
       kind: 'swim', cluster: 'c', message: { ...ping, from: { ...from, incarnation: 2 ** 32 } },
     }],
     ['a number of no node', {
-      kind: 'joined', cluster: 'c', boot: 'b',
+      kind: 'joined', cluster: 'c', boot: 'b', entry: 5,
       snapshot: {
         index: 3, changedIndex: 2, registry: { ...registry, nodes: [{ ...node, number: 0 }] },
       },

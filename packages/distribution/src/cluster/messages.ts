@@ -75,6 +75,8 @@ export type ClusterMessage =
       readonly cluster: string;
       readonly boot: string;
       readonly snapshot: RegistrySnapshot;
+      /** Of Raft's log: committed, and not before the join. 0 with another consensus. */
+      readonly entry: number;
     }
   /** Asks whether the cluster goes on without the sender; answered only if it does. */
   | {
@@ -203,7 +205,7 @@ const messageForm = oneOf<ClusterMessage>({
   waiting: { asked: address },
   earlierStarts: { boot: token, starts: count },
   refused: { boot: token, reason: textUpTo(REASON_LENGTH_MAX) },
-  joined: { cluster: token, boot: token, snapshot },
+  joined: { cluster: token, boot: token, snapshot, entry: count },
   memberCheck: { cluster: token, node, address, index: count },
   digest: { cluster: token, from: id, address, digest: record({ index: count, hash: token }) },
   noMember: { cluster: token, boot: token },

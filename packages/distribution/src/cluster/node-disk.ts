@@ -18,13 +18,15 @@ export interface NodeRecord extends NodeStart {
   readonly isFounder: boolean;
   /** Of the cluster's log, when the node came to it with this disk. */
   readonly joinedIndex: number;
+  /** The same in entries of Raft's log. */
+  readonly joinedEntry: number;
   /** The node that it leaves the founding to (SEEKERS-1); empty if none. */
   readonly follows: string;
 }
 
 const isRecord: Check = has({
   id: isText, disk: isText, start: isCount, boot: isText, cluster: isText, clusterId: isText,
-  isFounder: isFlag, joinedIndex: isCount, follows: isText,
+  isFounder: isFlag, joinedIndex: isCount, joinedEntry: isCount, follows: isText,
 });
 
 /** Two words of randomness: enough that no two disks, starts or clusters have the same. */
@@ -70,7 +72,8 @@ export class NodeDisk {
           `${known.cluster}, not of ${id} of ${cluster}`);
       }
       const first = {
-        id, cluster, clusterId: '', isFounder: false, joinedIndex: 0, follows: '', start: 0,
+        id, cluster, clusterId: '', isFounder: false, joinedIndex: 0, joinedEntry: 0, follows: '',
+        start: 0,
       };
       const before = known ?? { ...first, disk: drawToken(random) };
       const node = new NodeDisk(storage, () => lock.release(), { ...before, boot: '' });

@@ -43,6 +43,12 @@ export interface RaftNodeOptions {
    * @default 65536
    */
   readonly readsMax?: number;
+  /**
+   * Index of an entry that was committed when this node joined. No shorter log, not its own either,
+   * gets its vote: there its id may be that of a voter whose disk is lost.
+   * @default 0
+   */
+  readonly joinedEntry?: number;
 }
 
 export const raftNodeDefaults: Readonly<Required<Omit<RaftNodeOptions, 'id' | 'random'>>> =
@@ -54,6 +60,7 @@ export const raftNodeDefaults: Readonly<Required<Omit<RaftNodeOptions, 'id' | 'r
     uncommittedBytesMax: 67_108_864,
     trailingEntries: 1_024,
     readsMax: 65_536,
+    joinedEntry: 0,
   });
 
 export type ResolvedRaftNodeOptions = Readonly<Required<RaftNodeOptions>>;
@@ -73,5 +80,6 @@ export function resolveRaftNodeOptions(options: RaftNodeOptions): ResolvedRaftNo
   const counts = ['appendBytesMax', 'inflightMax', 'uncommittedBytesMax', 'readsMax'] as const;
   for (const name of counts) requireInteger(name, resolved[name], { min: 1, max: 2 ** 40 });
   requireInteger('trailingEntries', resolved.trailingEntries, { min: 0, max: 2 ** 40 });
+  requireInteger('joinedEntry', resolved.joinedEntry, { min: 0, max: 2 ** 52 });
   return Object.freeze(resolved);
 }

@@ -76,7 +76,7 @@ class RaftConsensus implements Consensus {
     options: ResolvedRaftOptions,
     { store, boot, close }: MemberDisk,
   ) {
-    const { id, random, transport, clock, addressOf, trailingEntries } = options;
+    const { id, random, transport, clock, addressOf, trailingEntries, joinedEntry } = options;
     const { stored } = store;
     this.#options = options;
     this.#closeDisk = close;
@@ -91,7 +91,7 @@ class RaftConsensus implements Consensus {
     this.#submissions = new Submissions(options);
     this.#submissions.begin({ node: id, boot });
     this.#configuration = stored.snapshot.configuration;
-    this.#node = new RaftNode({ id, random, trailingEntries }, stored);
+    this.#node = new RaftNode({ id, random, trailingEntries, joinedEntry }, stored);
     this.#links = new MessageLinks<GroupMessage>({
       transport, clock, addressOf, encode: encodeMessage, decode: decodeMessage,
       receive: (message) => this.#receive(message),
@@ -154,7 +154,7 @@ class RaftConsensus implements Consensus {
 
   status(): ConsensusStatus {
     const { role, leader } = this.#node.status;
-    return { role, leader, committedIndex: this.#history.length };
+    return { role, leader, committedIndex: this.#history.length, committedEntry: this.#applied };
   }
 
   async stop(): Promise<void> {

@@ -78,7 +78,8 @@ export class RaftLog {
    * Whether a configuration that may still be in force names it as a voter. One that the group is
    * leaving may have to lead once more, until that is committed (§4.2.2).
    */
-  mayLead(id: string): boolean {
+  mayLead({ id, joinedEntry }: { readonly id: string; readonly joinedEntry: number }): boolean {
+    if (this.lastIndex < joinedEntry) return false;
     const committed = this.#configurations.findLastIndex(({ index }) => index <= this.#committed);
     return this.#configurations.slice(committed)
       .some(({ configuration }) => isVoter(configuration, id));

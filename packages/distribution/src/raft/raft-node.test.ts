@@ -40,6 +40,19 @@ describe('CLUSTER-C7: elections', () => {
     expect(wire.node('b').status.role).toBe('leader');
   });
 
+  it('a log that ends before a node joined has not its vote, even if it is its own', () => {
+    const alone = new RaftWire(RaftNode, ['a'], { joinedEntry: 5 });
+    alone.tick('a', 100);
+    expect(alone.node('a').status).toMatchObject({ role: 'follower', term: 0 });
+    const answers = [4, 5].map((lastIndex) => {
+      const node = new RaftWire(RaftNode, THREE, { joinedEntry: 5 }).node('a');
+      const asked = { from: 'b', to: 'a', term: 2, pre: false, transfer: false, lastTerm: 1 };
+      node.step({ kind: 'vote', ...asked, lastIndex });
+      return node.ready()?.messages[0];
+    });
+    expect(answers).toMatchObject([{ granted: false }, { granted: true }]);
+  });
+
   it('a leader that hears of no majority steps down', () => {
     const wire = led();
     wire.tick('a', 20, () => false);

@@ -81,7 +81,7 @@ export class RaftNode {
     const { voters } = this.#log.latest.configuration;
     const heirs = this.#leaderId === undefined ? [] : voters.filter((id) => id !== this.#leaderId);
     if (!this.#silence.isOver(heirs.indexOf(this.id))) return;
-    if (this.#log.mayLead(this.id)) this.#stand(true);
+    if (this.#log.mayLead(this.#options)) this.#stand(true);
     else this.#leaderId = undefined;
   }
 
@@ -171,11 +171,10 @@ export class RaftNode {
     if (isQuiet && this.#received === undefined && !log.hasWork) return undefined;
     const { urgent, messages } = byUrgency(this.#outbox, isStored);
     const ready: Ready = {
-      urgent,
+      urgent, messages,
       hardState: isStored ? undefined : this.#hardState,
       snapshot: this.#received,
       entries: log.slice(log.stored + 1),
-      messages,
       committed: log.takeCommitted(),
       reads: this.#reads,
     };
@@ -223,7 +222,7 @@ export class RaftNode {
       case 'snapshot':
         return this.#restore(message);
       case 'timeoutNow':
-        return this.#log.mayLead(this.id) ? this.#stand(false, true) : undefined;
+        return this.#log.mayLead(this.#options) ? this.#stand(false, true) : undefined;
       case 'readReply':
         this.#reads.push({ read: message.read, index: message.index });
         return undefined;
@@ -257,7 +256,8 @@ export class RaftNode {
     const isFree = vote === from || (vote === undefined && this.#leaderId === undefined);
     const isRecent = lastTerm > this.#log.lastTerm ||
       (lastTerm === this.#log.lastTerm && lastIndex >= this.#log.lastIndex);
-    const granted = isRecent && (isFree || (pre && term > own));
+    const isLongEnough = lastIndex >= this.#options.joinedEntry;
+    const granted = isLongEnough && isRecent && (isFree || (pre && term > own));
     if (granted && !pre) {
       this.#hardState = { term: own, vote: from };
       this.#silence.end();

@@ -24,6 +24,12 @@ export interface RaftOptions {
    * @default 0
    */
   readonly earlierBoots?: number;
+  /**
+   * For a member whose id had another disk: `committedEntry` of another's status, from after that
+   * id was removed. The same in each start.
+   * @default 0
+   */
+  readonly joinedEntry?: number;
   readonly transport: Transport;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -111,6 +117,7 @@ export const raftDefaults: Readonly<Required<Limits>> = Object.freeze({
   isAlive: () => true,
   contacts: () => [],
   earlierBoots: 0,
+  joinedEntry: raftNodeDefaults.joinedEntry,
   leaseWaitersMax: 1_024,
   pendingMax: 65_536,
   witness: Object.freeze({ began: () => undefined, stepped: () => undefined }),

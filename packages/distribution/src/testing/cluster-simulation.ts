@@ -321,6 +321,7 @@ class ClusterSimulation {
       timings: swimPresets.lan,
       quorumMs: 4_000,
       joinMs: 30_000,
+      unmetMs: 30_000, // with a restart before and one after it, within HEALED_MS_MAX
       votersMax: this.#votersMax,
       // After some seconds, so that faults meet snapshots while they are written and sent.
       compaction: {

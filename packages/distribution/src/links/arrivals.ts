@@ -8,7 +8,7 @@ import type { Connection, ConnectionHandler, Timer } from '@ganglion/runtime/con
 import type { Fault, Receive } from './inbox.js';
 import { Inbox } from './inbox.js';
 import { GREETING_MS } from './link.js';
-import type { Greeting } from './link-frames.js';
+import type { Greeting, Receipt } from './link-frames.js';
 import {
   decodeGreeting, encodeAcknowledgement, encodeWelcome, isSameSession,
 } from './link-frames.js';
@@ -32,11 +32,19 @@ interface Sender {
   connection: Connection | undefined;
 }
 
+/** What arrivals tell their node, beside frames. */
+export interface ArrivalEvents {
+  refused(reason: LinkRefusal): void;
+  /** A node begins or goes on with a session. */
+  met(greeting: Greeting): void;
+  /** Before the frame that came with the receipt. */
+  confirmed(from: string, receipt: Receipt): void;
+}
+
 /** See the file's header. */
 export class Arrivals {
   readonly #options: ResolvedLinksOptions;
-  readonly #refused: (reason: LinkRefusal) => void;
-  readonly #met: (greeting: Greeting) => void;
+  readonly #events: ArrivalEvents;
   /** By node; the one that greeted last comes last. */
   readonly #senders = new Map<string, Sender>();
   /** Those whose frames count. */
@@ -47,15 +55,15 @@ export class Arrivals {
   #sessions = 0;
   #isStopped = false;
 
-  /** @param met is told of each node that begins or goes on with a session */
-  constructor(
-    options: ResolvedLinksOptions,
-    refused: (reason: LinkRefusal) => void,
-    met: (greeting: Greeting) => void,
-  ) {
+  constructor(options: ResolvedLinksOptions, events: ArrivalEvents) {
     this.#options = options;
-    this.#refused = refused;
-    this.#met = met;
+    this.#events = events;
+  }
+
+  /** What has arrived from a node. */
+  receiptFor(node: string): Receipt | undefined {
+    const inbox = this.#senders.get(node)?.inbox;
+    return inbox && { session: inbox.id, received: inbox.received };
   }
 
   accept(connection: Connection): ConnectionHandler {
@@ -113,7 +121,7 @@ export class Arrivals {
     const { id: session, received } = sender.inbox;
     const { frameBytesMax } = this.#options.transport;
     sendOrClose(connection, encodeWelcome({ session, received, frameBytesMax }));
-    this.#met(greeting);
+    this.#events.met(greeting);
     return sender;
   }
 
@@ -130,9 +138,11 @@ export class Arrivals {
       return known;
     }
     this.#sessions += 1;
+    const inbox = new Inbox({ boot: options.boot, number: this.#sessions }, boot);
     return {
-      inbox: new Inbox({ boot: options.boot, number: this.#sessions }, boot),
+      inbox,
       receive: (frame, attachment) => {
+        if (inbox.receipt !== undefined) this.#events.confirmed(from, inbox.receipt);
         if (!this.#isStopped) options.receive(from, frame, attachment);
       },
       connection: undefined,
@@ -170,7 +180,7 @@ export class Arrivals {
   }
 
   #refuse(connection: Connection, reason: LinkRefusal): void {
-    this.#refused(reason);
+    this.#events.refused(reason);
     this.#dismiss(connection);
   }
 

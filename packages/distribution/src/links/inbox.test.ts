@@ -36,7 +36,7 @@ describe('CLUSTER-C8: an inbox', () => {
     const whole = batchOf(1, [1], [2, 3]);
     const ends = Array.from({ length: whole.length }, (_, length) => length)
       // The head alone is an empty batch, and with the first frame it is one of that frame.
-      .filter((length) => length !== 9 && length !== 14);
+      .filter((length) => length !== 25 && length !== 30);
     for (const length of ends) expect(take(whole.subarray(0, length))).toBe('malformed');
     expect(take(Uint8Array.from([...whole, 0]))).toBe('malformed');
     expect(take(Uint8Array.from([7, ...whole.subarray(1)]))).toBe('malformed');

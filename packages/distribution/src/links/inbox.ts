@@ -4,8 +4,8 @@
  * Invariants: (1) batches are taken in the order of their numbers, each once; (2) a batch that is
  * not whole, or not the next, changes nothing.
  */
-import type { ReceivedBatch, SessionId } from './link-frames.js';
-import { decodeBatch } from './link-frames.js';
+import type { Receipt, ReceivedBatch, SessionId } from './link-frames.js';
+import { decodeBatch, readReceipt } from './link-frames.js';
 
 /** What is wrong with a frame: no part of a session, or a part that came before. */
 export type Fault = 'malformed' | 'replayed';
@@ -21,6 +21,8 @@ export class Inbox {
   readonly id: SessionId;
   /** Of the sending node. */
   readonly boot: number;
+  /** That of the last batch. */
+  receipt: Receipt | undefined = undefined;
   #received = 0;
   /** The batch of which the rest comes next. */
   #open: ReceivedBatch | undefined;
@@ -69,6 +71,7 @@ export class Inbox {
     if (batch?.number !== this.#received + 1) {
       return batch !== undefined && batch.number <= this.#received ? 'replayed' : 'malformed';
     }
+    this.receipt = readReceipt(frame, this.boot);
     if (batch.large !== undefined) this.#open = batch;
     else {
       this.#count(batch.bytes);

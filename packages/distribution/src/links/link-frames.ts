@@ -2,10 +2,10 @@
  * What links send each other. The end that connects sends a greeting and then batches; the other
  * sends a welcome and then acknowledgements.
  *
- * A batch is one frame: its kind, its number, then each of its frames behind its length. A large
- * frame is not copied: it follows as it is, behind a head that says its length; so does the
- * attachment of a frame, which is in the head. Numbers are little-endian; that of a batch is a
- * float, exact to 2^53.
+ * A batch is one frame: its kind, its number, a receipt, then each of its frames behind its length.
+ * A large frame is not copied: it follows as it is, behind a head that says its length; so does the
+ * attachment of a frame, which is in the head. Numbers are little-endian; those of batches and
+ * sessions are floats, exact to 2^53.
  */
 import { bytePool, msgpackCodec, RuntimeError } from '@ganglion/runtime';
 
@@ -39,6 +39,9 @@ export interface Welcome {
   readonly frameBytesMax: number;
 }
 
+/** What had arrived from the other node when a batch left for it (LINK-3). */
+export type Receipt = Pick<Welcome, 'session' | 'received'>;
+
 /** Frames that travel, arrive and are acknowledged together. */
 export interface Batch {
   readonly frames: readonly Uint8Array[];
@@ -67,7 +70,8 @@ export const ATTACHING_BYTES_MAX = 16_384;
 
 const KIND = Object.freeze({ batch: 1, large: 2, attached: 3 });
 const NUMBER_AT = 1;
-const HEAD_BYTES = 9;
+const RECEIPT_AT = Object.freeze({ session: 9, received: 17 });
+const HEAD_BYTES = 25;
 const LENGTH_BYTES = 4;
 const pool = bytePool(BATCH_BYTES_MAX);
 
@@ -136,6 +140,20 @@ export function decodeBatch(whole: Uint8Array): ReceivedBatch | undefined {
   }
   const bytes = whole.length - HEAD_BYTES - LENGTH_BYTES * frames.length;
   return at === whole.length ? { number, frames, large: undefined, bytes } : undefined;
+}
+
+/** Puts a receipt into an encoded batch. Without one it names session 0, which there is not. */
+export function writeReceipt(batch: Uint8Array, { session, received }: Receipt): void {
+  const view = viewOf(batch);
+  view.setFloat64(RECEIPT_AT.session, session.number, true);
+  view.setFloat64(RECEIPT_AT.received, received, true);
+}
+
+/** The receipt in a whole batch. @param boot of the node that sent it */
+export function readReceipt(batch: Uint8Array, boot: number): Receipt {
+  const view = viewOf(batch);
+  const session = { boot, number: view.getFloat64(RECEIPT_AT.session, true) };
+  return { session, received: view.getFloat64(RECEIPT_AT.received, true) };
 }
 
 /** Says that every batch up to this number arrived. */

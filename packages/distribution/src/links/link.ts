@@ -7,7 +7,10 @@
 import { RuntimeError } from '@ganglion/runtime';
 import type { Connection } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
-import { decodeAcknowledgement, decodeWelcome, encodeGreeting } from './link-frames.js';
+import type { Receipt } from './link-frames.js';
+import {
+  decodeAcknowledgement, decodeWelcome, encodeGreeting, writeReceipt,
+} from './link-frames.js';
 import type { ResolvedLinksOptions } from './links-options.js';
 import { Outbox } from './outbox.js';
 import { sendOrClose } from './send-or-close.js';
@@ -20,13 +23,21 @@ const PAUSE = Object.freeze({ minMs: 50, maxMs: 5_000 });
 
 type Phase = 'idle' | 'connecting' | 'greeting' | 'open' | 'closing';
 
+/** What a link needs of its node. */
+export interface LinkHome {
+  /** Counts an answer that was none. */
+  malformed(): void;
+  /** What has arrived here from the other node. */
+  receipt(): Receipt | undefined;
+}
+
 /** See the file's header. */
 export class Link {
   /** Whether it is in the list of those that have something to send. */
   isDue = false;
   readonly #to: string;
   readonly #options: ResolvedLinksOptions;
-  readonly #malformed: () => void;
+  readonly #home: LinkHome;
   readonly #outbox: Outbox;
   #phase: Phase = 'idle';
   #phaseMs = 0;
@@ -39,11 +50,10 @@ export class Link {
   #notBeforeMs = 0;
   #isOver = false;
 
-  /** @param malformed counts an answer that was none */
-  constructor(to: string, options: ResolvedLinksOptions, malformed: () => void) {
+  constructor(to: string, options: ResolvedLinksOptions, home: LinkHome) {
     this.#to = to;
     this.#options = options;
-    this.#malformed = malformed;
+    this.#home = home;
     this.#outbox = new Outbox({
       returned: (frame, cause, attachment) => options.returned(to, frame, cause, attachment),
       arrived: (attachment) => options.attachments.free(attachment),
@@ -81,8 +91,15 @@ export class Link {
     while (this.#phase === 'open') {
       const frames = this.#outbox.next();
       if (frames === undefined) return;
+      const receipt = this.#home.receipt();
+      if (receipt !== undefined) writeReceipt(frames[0] as Uint8Array, receipt);
       this.#send(frames);
     }
+  }
+
+  /** Hears what has arrived, by way of the other node's own connection. */
+  confirm(receipt: Receipt): void {
+    this.#outbox.confirm(receipt);
   }
 
   /** Whether it has been of no use for too long: what waits does not arrive, or nothing waits. */
@@ -189,7 +206,7 @@ export class Link {
     }
     if (isTrue) this.write();
     else {
-      this.#malformed();
+      this.#home.malformed();
       this.#close();
     }
   }

@@ -210,6 +210,20 @@ describe('CLUSTER-C8: links()', () => {
     expect(told).toEqual(['unknown b: 1', 'notDelivered b: 2', 'a to b: 3']);
   });
 
+  it('LINK-3: do not give back what was answered, though it was not acknowledged', async () => {
+    const { told, start, pass } = linkScene();
+    const a = await start('a');
+    const b = await start('b');
+    a.send('b', bytes('1'));
+    await pass(1);
+    b.send('a', bytes('2'));
+    await pass(1);
+    a.send('b', bytes('3'));
+    await pass(1);
+    a.forget('b');
+    expect(told).toEqual(['a to b: 1', 'b to a: 2', 'a to b: 3', 'unknown b: 3']);
+  });
+
   it('take frames for the next start of a node if none waits for the last one', async () => {
     const { told, start, pass } = linkScene();
     const a = await start('a');
@@ -442,7 +456,7 @@ describe('CLUSTER-C8: links() close and count a connection', () => {
     ['that is meant for another node', [encodeGreeting({ ...greeting, to: 'b' })], 'address', 0],
     ['of an earlier start', [encodeGreeting({ ...greeting, boot: 1 })], 'boot', 0],
     ['that repeats a batch', [encodeGreeting(greeting), batch, batch, batch], 'replayed', 1],
-    ['that cuts one off', [encodeGreeting(greeting), batch.subarray(0, 13)], 'malformed', 0],
+    ['that cuts one off', [encodeGreeting(greeting), batch.subarray(0, -1)], 'malformed', 0],
   ])('%s', async (_name, frames, reason, arrived) => {
     const { told, start, pass, connect } = linkScene();
     const a = await start('a');

@@ -27,6 +27,8 @@ import { resolveLinksOptions } from './links-options.js';
  * LINK-1: frames to one boot of a node arrive once and in order, however often a connection breaks.
  * LINK-2: every frame that was taken either arrives, or comes back through `returned`, once and in
  *   order. One that comes back as `unknown` may have arrived as well.
+ * LINK-3: a frame does not come back after an answer to it has come: each batch says what its
+ *   sender had received.
  */
 export interface Links {
   /**
@@ -66,14 +68,14 @@ class NodeLinks implements Links {
 
   constructor(options: ResolvedLinksOptions) {
     this.#options = options;
-    this.#arrivals = new Arrivals(
-      options,
-      (reason) => this.#refuse(reason),
+    this.#arrivals = new Arrivals(options, {
+      refused: (reason) => this.#refuse(reason),
       // Its earlier start does not answer any more, and may not have closed its connections.
-      ({ from, boot }) => {
+      met: ({ from, boot }) => {
         if ((this.#links.get(from)?.boot ?? boot) < boot) this.forget(from);
       },
-    );
+      confirmed: (from, receipt) => this.#links.get(from)?.confirm(receipt),
+    });
   }
 
   /** @throws RuntimeError RUNTIME_TRANSPORT_ADDRESS */
@@ -132,7 +134,10 @@ class NodeLinks implements Links {
       const message = `frames wait for ${nodesMax} nodes, the limit is reached`;
       throw new DistributionError('DISTRIBUTION_LINK_FULL', message);
     }
-    const link = new Link(to, this.#options, () => this.#refuse('malformed'));
+    const link = new Link(to, this.#options, {
+      malformed: () => this.#refuse('malformed'),
+      receipt: () => this.#arrivals.receiptFor(to),
+    });
     this.#links.set(to, link);
     this.#timer ??= this.#options.timers.after(TICK_MS, () => this.#tick());
     return link;

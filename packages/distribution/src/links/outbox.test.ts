@@ -173,3 +173,18 @@ describe('CLUSTER-C8: an outbox', () => {
     expect(again).toEqual([1, 2, 1, 2]);
   });
 });
+
+it.each([
+  ['of its session', SESSION, 1, [[2, 'notDelivered']]],
+  ['of no other session', { boot: 2, number: 1 }, 1, [[1, 'unknown'], [2, 'notDelivered']]],
+  ['for nothing that it has kept', SESSION, 2, [[1, 'unknown'], [2, 'notDelivered']]],
+])('LINK-3: an outbox believes a receipt %s', (_, session, received, expected) => {
+  const { outbox, returned, push, handOut, welcome } = outboxScene();
+  welcome(0);
+  push(1);
+  handOut();
+  push(2);
+  outbox.confirm({ session, received });
+  outbox.end();
+  expect(returned).toEqual(expected);
+});

@@ -3,9 +3,9 @@
  *
  * Invariants: (1) the batches of a session are numbered from 1 without gaps, and what waits is the
  * last of them; (2) a frame that was never handed out comes back as `notDelivered`, one that was
- * and is not acknowledged as `unknown`; (3) nothing is handed out in two sessions.
+ * and is not known to have arrived as `unknown`; (3) nothing is handed out in two sessions.
  */
-import type { Batch, SessionId, Welcome } from './link-frames.js';
+import type { Batch, Receipt, SessionId, Welcome } from './link-frames.js';
 import {
   BATCH_BYTES_MAX, batchBytes, encodeBatch, isSameSession, LARGE_BYTES,
 } from './link-frames.js';
@@ -43,6 +43,8 @@ export class Outbox {
   /** How many of the first the connection has, and their bytes. */
   #handedOut = 0;
   #handedOutBytes = 0;
+  /** Number of the last batch that a receipt has named. */
+  #confirmed = 0;
   #bytes = 0;
   #count = 0;
 
@@ -140,16 +142,21 @@ export class Outbox {
       this.#bytes -= bytes;
       this.#count -= frames.length || 1;
     }
-    this.#giveBack(done.filter(({ isSent }) => !isSent));
-    for (const { frames, large, isSent } of done) {
-      if (isSent && large !== undefined && frames.length > 0) this.#events.arrived(large);
-    }
+    this.#letGo(done);
     return true;
   }
 
-  /** Ends the session: all that waits comes back. */
+  /** What it names will not come back. It waits on, so that acknowledgements keep their order. */
+  confirm({ session, received }: Receipt): void {
+    const isNews = isSameSession(session, this.#session) && received > this.#confirmed;
+    if (isNews && received < this.#firstNumber + this.#handedOut) this.#confirmed = received;
+  }
+
+  /** Ends the session: all that waits comes back, unless it is known to have arrived. */
   end(): void {
     const waiting = this.#batches;
+    const done = waiting.splice(0, Math.max(0, this.#confirmed - this.#firstNumber + 1));
+    this.#confirmed = 0;
     this.#session = undefined;
     this.#batches = [];
     this.#open = undefined;
@@ -158,7 +165,15 @@ export class Outbox {
     this.#handedOutBytes = 0;
     this.#bytes = 0;
     this.#count = 0;
+    this.#letGo(done);
     this.#giveBack(waiting);
+  }
+
+  #letGo(arrived: readonly WaitingBatch[]): void {
+    this.#giveBack(arrived.filter(({ isSent }) => !isSent));
+    for (const { frames, large, isSent } of arrived) {
+      if (isSent && large !== undefined && frames.length > 0) this.#events.arrived(large);
+    }
   }
 
   /** Last of all, because whoever is told may send again. */

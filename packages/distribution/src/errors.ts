@@ -49,5 +49,3 @@ export class DistributionError extends Error {
     return typeof value === 'object' && value !== null && BRAND in value;
   }
 }
-
-export { textOf } from '@ganglion/runtime';

@@ -5,8 +5,9 @@
  * ENTRANCE-1 (CLUSTER-C1): a node founds only after each address that it asked has said that it has
  *   no cluster, or cannot be reached; not while a member without a leader says that it has one.
  */
+import { textOf } from '@ganglion/runtime';
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
-import { DistributionError, textOf } from '../errors.js';
+import { DistributionError } from '../errors.js';
 import type { ClusterMessage, RegistrySnapshot } from './messages.js';
 import type { NodeDisk } from './node-disk.js';
 import { drawToken } from './node-disk.js';

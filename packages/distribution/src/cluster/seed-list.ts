@@ -1,5 +1,5 @@
+import { textOf } from '@ganglion/runtime';
 import type { Clock } from '@ganglion/runtime/contract';
-import { textOf } from '../errors.js';
 import type { Discovery } from './discovery.js';
 import { SEEDS_MAX } from './discovery.js';
 

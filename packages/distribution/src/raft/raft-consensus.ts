@@ -3,12 +3,13 @@
  * group's log means (group-state.ts).
  */
 import assert from 'node:assert/strict';
+import { textOf } from '@ganglion/runtime';
 import type { Timer } from '@ganglion/runtime/contract';
 import { decode, encode } from '../binary.js';
 import type {
   Committed, Consensus, ConsensusStatus, Lease, MemberChange,
 } from '../contract.js';
-import { DistributionError, textOf } from '../errors.js';
+import { DistributionError } from '../errors.js';
 import { History } from '../history.js';
 import { MessageLinks } from '../message-links.js';
 import { attempt } from './attempt.js';

@@ -176,7 +176,7 @@ export class Border {
     if (shape === undefined) return `${name} is too large to be reached from other nodes`;
     try {
       const module = new URL(path, this.#parts.root).href;
-      if (!module.startsWith('file:///')) return `the module of ${name} is no file`;
+      if (!/^file:\/\/\/[^/]/.test(module)) return `the module of ${name} is no file`;
       peer.behaviours.set(number, directory.indexOfVersion({ module, name }, shape));
       return undefined;
     } catch (error) {

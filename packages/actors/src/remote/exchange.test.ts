@@ -358,6 +358,7 @@ test('what is sent outside of a step and meets a full link goes out when it has 
 
 test.each([
   'data:text/javascript,export const Total = 1', 'node:repl', 'https://far/total.js', '//far/t.js',
+  'file:////far/t.js',
 ])('BORDER-3: no actor is started of the module %s', async (module) => {
   const { link, system } = near();
   const payload = new TextEncoder().encode(`${module}\nTotal`);

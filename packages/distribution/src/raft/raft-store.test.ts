@@ -168,3 +168,16 @@ it('a file that no node has written is refused in one sentence', async () => {
     message: 'raft/snapshot is not what a Raft node writes',
   });
 });
+
+it.each(['raft/snapshot', 'raft/log-2'])('RAFT-STORE-2: is not opened without %s', async (lost) => {
+  const storage = memoryStorage();
+  const store = await open(storage);
+  for (const step of STEPS) await step(store);
+  await store.close();
+  await storage.remove(lost);
+  const left = await storage.list('raft/');
+  await expect(open(storage)).rejects.toMatchObject({
+    code: 'DISTRIBUTION_LOG_CORRUPT', message: expect.stringContaining(`${lost} is missing`),
+  });
+  expect(await storage.list('raft/')).toEqual(left);
+});

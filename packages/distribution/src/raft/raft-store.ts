@@ -89,7 +89,14 @@ export class RaftStore {
     const { log: generation, snapshot } = file === undefined
       ? { log: 0, snapshot: founding }
       : readFile(name, file);
-    const log = await storage.openLog(logName(name, generation));
+    const own = logName(name, generation);
+    const logs = await storage.list(`${name}/log-`);
+    if (!logs.includes(own) && (file !== undefined || logs.length > 0)) {
+      const lost = file === undefined ? `${name}/snapshot` : own;
+      const message = `${lost} is missing: without it this member would forget what it promised`;
+      throw new DistributionError('DISTRIBUTION_LOG_CORRUPT', message);
+    }
+    const log = await storage.openLog(own);
     const state: StoredState = { hardState: { term: 0, vote: undefined }, snapshot, entries: [] };
     const store = new RaftStore(options, log, generation, state);
     for await (const { bytes } of log.read()) store.#note(decode(recordForm, bytes));

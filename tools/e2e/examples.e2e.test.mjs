@@ -23,6 +23,10 @@ test('examples/counter prints what the README says', () => {
   expect(run('counter')).toEqual({ status: 0, stdout: '2\n', said: '' });
 });
 
+test('examples/buffers prints what the README says', () => {
+  expect(run('buffers')).toEqual({ status: 0, stdout: '50\n', said: '' });
+});
+
 test('examples/chat-room goes on after a crash, with everybody in the rooms', () => {
   expect(run('chat-room')).toEqual({
     status: 0,

@@ -4,10 +4,10 @@
  * it as numbers of 16 bits.
  */
 import type { AnyBehaviour } from './contract/behaviour.js';
-import type { FieldKind, Fields, ResultKind } from './contract/messages.js';
+import type { FieldKind, ResultKind } from './contract/messages.js';
 import { ActorsError } from './errors.js';
-import { ACTOR_HEAP_SIZE_MAX, INLINE_BYTES } from './limits.js';
-import { layoutFields, refsOf } from './message-layout.js';
+import { ACTOR_HEAP_SIZE_MAX } from './limits.js';
+import { layoutFields, layoutMessage, refsOf } from './message-layout.js';
 import { isReply, isValue } from './program.js';
 
 /** What a reply carries. `ref`: it begins with one. */
@@ -17,6 +17,7 @@ export type ResultShape = 'none' | 'number' | 'ref' | 'value';
 export interface MessageShape {
   /** Encoded by the codec; else fields at fixed places. */
   readonly isValue: boolean;
+  readonly hasBuffer: boolean;
   /** Bytes of its fields. */
   readonly bytes: number;
   /** Words of its references. */
@@ -58,9 +59,10 @@ function newShapeOf({ name, messages, code }: AnyBehaviour): BehaviourShape {
     messages: Object.entries(messages).map(([message, kind]) => {
       const request = isReply(kind) ? kind.request : kind;
       const result = isReply(kind) ? resultOf(kind.result) : 'none';
-      if (isValue(request)) return { isValue: true, bytes: 0, refs: [], result };
-      const layout = layoutFields(`${name}.${message}`, request as Fields, INLINE_BYTES);
-      return { isValue: false, bytes: layout.bytes, refs: refsOf(layout), result };
+      if (isValue(request)) return { isValue: true, hasBuffer: false, bytes: 0, refs: [], result };
+      const layout = layoutMessage(`${name}.${message}`, request);
+      const hasBuffer = layout.buffer !== undefined;
+      return { isValue: false, hasBuffer, bytes: layout.bytes, refs: refsOf(layout), result };
     }),
   };
 }
@@ -93,8 +95,10 @@ export function packShape({ hash, returns, state, messages }: BehaviourShape): U
   const numbers = [hash >>> 16, hash & 0xffff, returns ? 1 : 0, state === undefined ? 0 : 1];
   if (state !== undefined) numbers.push(state.bytes / 4, state.refs.length, ...state.refs);
   numbers.push(messages.length);
-  for (const { isValue: value, bytes, refs, result } of messages)
-    numbers.push((value ? 1 : 0) | (RESULTS.indexOf(result) << 1), bytes, refs.length, ...refs);
+  for (const { isValue: value, hasBuffer, bytes, refs, result } of messages) {
+    const kind = (value ? 1 : 0) | (hasBuffer ? 2 : 0) | (RESULTS.indexOf(result) << 2);
+    numbers.push(kind, bytes, refs.length, ...refs);
+  }
   return new Uint8Array(Uint16Array.from(numbers).buffer);
 }
 
@@ -119,8 +123,9 @@ export function unpackShape(bytes: Uint8Array): BehaviourShape | undefined {
   const messages = Array.from({ length: count }, (): MessageShape => {
     const kind = next();
     const size = next();
-    const result = RESULTS[kind >> 1] ?? 'none';
-    return { isValue: (kind & 1) === 1, bytes: size, refs: list(), result };
+    const result = RESULTS[kind >> 2] ?? 'none';
+    const hasBuffer = (kind & 3) === 2;
+    return { isValue: (kind & 1) === 1, hasBuffer, bytes: size, refs: list(), result };
   });
   return at === numbers.length ? { hash, returns, state, messages } : undefined;
 }

@@ -10,8 +10,9 @@ export type {
 export type {
   Ask, AskOptions, FieldKind, Fields, FieldsView, GpuRefKind, MessageKind, MessageView, Messages,
   RdmaRefKind, RefKind, ReplyKind, ScalarKind, StateView, Tell, TellWait, TellWaitOptions,
-  ValueKind,
+  BufferKind, ValueKind,
 } from './contract/messages.js';
+export type { BufferAllocator, BufferKeeper, OwnedBuffer } from './contract/buffers.js';
 export type { GpuRef } from './contract/gpu-ref.js';
 export type { LetterHandler, ReturnedLetter } from './contract/letters.js';
 export type { ClusterNameRegistry, NameRegistry, WhenRegisteredOptions } from './contract/names.js';

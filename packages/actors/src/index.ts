@@ -1,7 +1,7 @@
 // Behaviours and messages
 export { actor } from './behaviour.js';
 export {
-  f32, f64, gpuRef, i32, lentValue, rdmaRef, ref, reply, u32, u8, value,
+  buffer, f32, f64, gpuRef, i32, lentValue, rdmaRef, ref, reply, u32, u8, value,
 } from './kinds.js';
 
 // Systems and supervision
@@ -19,6 +19,9 @@ export {
 
 // Waiting for room
 export { tellWaitDefaults } from './waiting-tells.js';
+
+// Zero-copy buffers
+export type { BufferAllocator, BufferKeeper, BufferKind, OwnedBuffer } from './contract.js';
 
 // Sharded actors
 export type { KeyedBehaviour, Sharded, ShardedOptions } from './contract.js';

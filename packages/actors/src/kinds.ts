@@ -1,6 +1,6 @@
 /** Declarations of state fields and messages, as data. Their types are in contract/messages.ts. */
 import type {
-  GpuRefKind, Payload, RdmaRefKind, RefKind, ReplyKind, ResultKind, ValueKind,
+  BufferKind, GpuRefKind, Payload, RdmaRefKind, RefKind, ReplyKind, ResultKind, ValueKind,
 } from './contract/messages.js';
 
 export const u8: { readonly kind: 'u8' } = Object.freeze({ kind: 'u8' });
@@ -9,6 +9,8 @@ export const u32: { readonly kind: 'u32' } = Object.freeze({ kind: 'u32' });
 export const f32: { readonly kind: 'f32' } = Object.freeze({ kind: 'f32' });
 export const f64: { readonly kind: 'f64' } = Object.freeze({ kind: 'f64' });
 
+/** Bytes that the message moves (OwnedBuffer). At most one field of a message; not of a state. */
+export const buffer: BufferKind = Object.freeze({ kind: 'buffer' });
 /** Memory of a device (GpuRef). */
 export const gpuRef: GpuRefKind = Object.freeze({ kind: 'gpuRef' });
 /** Memory of another node for RDMA: not built, ACTORS_NOT_SUPPORTED at its first use. */

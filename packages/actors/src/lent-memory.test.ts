@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { actor } from './behaviour.js';
+import type { ActorRef } from './contract/ref.js';
 import { lentValue, value } from './kinds.js';
 import { LentMemory } from './lent-memory.js';
 import { steppedSystem } from './testing/stepped.js';
@@ -58,4 +59,24 @@ test('LENT-2: what a handler copies or passes on lasts, and what it awaits with'
     [0, undefined], [0, undefined],
     [LARGE, 1], [LARGE, 1], [LARGE, 2], [LARGE, 2], [LARGE, 3],
   ]);
+});
+
+export const Thrower = actor(import.meta.url, 'Thrower', {
+  init: () => ({}),
+  messages: { pass: value<ActorRef>(), fail: lentValue<Uint8Array>() },
+  receive: {
+    pass: (_, message): void => message.value.as(Thrower).tell.fail(new Uint8Array(LARGE)),
+    fail: () => {
+      throw new Error('with lent memory');
+    },
+  },
+  returned: () => undefined,
+});
+
+test('LENT-1: memory is back when its message goes back to another worker', async () => {
+  const system = steppedSystem({ behaviours: [Thrower] });
+  system.spawn(0, Thrower).tell.pass(system.spawn(1, Thrower));
+  await system.settle();
+  expect(system.exits).toMatchObject([{ text: 'with lent memory' }]);
+  expect(system.workers[1]?.thread.references.lent.isLending).toBe(false);
 });

@@ -13,6 +13,7 @@ import {
   SLOT_CHUNK,
   slotPoolWords,
   BLOCK_BYTES_MAX,
+  BLOCK_BYTES_MIN,
   MemoryError,
 } from '@ganglion/memory';
 import type {
@@ -88,6 +89,7 @@ type SectionName =
   | 'slots'
   | 'slotControl'
   | 'blockControl'
+  | 'blockShares'
   | 'blocks';
 
 /** What eight full mailboxes hold: 256 KiB of headers and short payloads, which a cache keeps. */
@@ -117,6 +119,7 @@ function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
     ...indexSections(sizes.workers, blocks),
     words('slotControl', slotPoolWords(sizes.slots)),
     words('blockControl', blockHeapWords(sizes.heapMiB, threads)),
+    words('blockShares', (sizes.heapMiB * BLOCK_BYTES_MAX) / BLOCK_BYTES_MIN),
     { name: 'actors', count: blocks, elementBytes: ActorBlock.size },
     { name: 'slots', count: 1 + sizes.slots, elementBytes: MessageSlot.size },
     { name: 'actorHeaps', count: blocks, elementBytes: ACTOR_HEAP_SIZE, alignBytes: 4_096 },
@@ -210,16 +213,26 @@ export function isOverLimit({ cause }: ActorsError): boolean {
   return cause instanceof MemoryError && cause.code === 'MEMORY_LIMIT';
 }
 
-/** One thread's end of the shared heap, for payloads and arguments. */
+/**
+ * One thread's end of the shared heap, for payloads and arguments.
+ *
+ * SHARES-1: a word for each block counts its holders but one. Only a holder changes it; who takes
+ *   it below 0 was the last, sets it back and frees the block.
+ */
 export class ThreadHeap {
   private readonly blocks: BlockHeap;
   private readonly end: BlockHeapThread;
   private readonly bytes: Buffer;
+  private readonly words: Int32Array;
+  /** Plus a block: the word of its shares. */
+  private readonly shares: number;
 
   constructor(memory: SystemMemory, thread: number) {
     this.blocks = memory.blocks;
     this.end = memory.blocks.thread(thread);
     this.bytes = Buffer.from(memory.region.buffer);
+    this.words = memory.region.words;
+    this.shares = memory.region.plan.sections.blockShares.word - 1;
   }
 
   /** Copies bytes into a new block. @throws ActorsError ACTORS_HEAP_EXHAUSTED */
@@ -242,7 +255,15 @@ export class ThreadHeap {
     throw new ActorsError('ACTORS_HEAP_EXHAUSTED', `${cause.message} (option heapMiB)`, { cause });
   }
 
-  /** The same, but 0 where `allocate` throws. */
+  /** The same, with nothing in it of earlier blocks. */
+  allocateZeros(sizeBytes: number): number {
+    const block = this.allocate(sizeBytes);
+    const at = this.blocks.byteOffset(block);
+    this.bytes.fill(0, at, at + sizeBytes);
+    return block;
+  }
+
+  /** As `allocate`, but 0 where that throws. */
   tryAllocate(sizeBytes: number): number {
     return this.end.allocate(sizeBytes);
   }
@@ -275,8 +296,22 @@ export class ThreadHeap {
     return this.blocks.sizeBytes(block);
   }
 
-  /** Frees a block whose only holder is the caller. */
+  /** Adds a holder to a block that the caller holds. */
+  share(block: number): void {
+    Atomics.add(this.words, this.shares + block, 1);
+  }
+
+  /** True if a block that the caller holds has other holders. */
+  isShared(block: number): boolean {
+    return Atomics.load(this.words, this.shares + block) !== 0;
+  }
+
+  /** Lets go of a block, which is free if the caller was its last holder (SHARES-1). */
   free(block: number, generation: number = this.blocks.generation(block)): void {
+    if (this.isShared(block)) {
+      if (Atomics.sub(this.words, this.shares + block, 1) > 0) return;
+      Atomics.store(this.words, this.shares + block, 0);
+    }
     this.end.free(block, generation);
   }
 }

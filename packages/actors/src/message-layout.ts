@@ -3,8 +3,9 @@
  * thread.
  */
 import { ActorsError } from './errors.js';
-import type { FieldKind, Fields } from './contract/messages.js';
-import { GpuRefPayload, RdmaPayload } from './layouts.js';
+import type { FieldKind, Fields, MessageFields } from './contract/messages.js';
+import { GpuRefPayload, RdmaPayload, ZeroCopyPayload } from './layouts.js';
+import { INLINE_BYTES } from './limits.js';
 
 /** A placed field; `offset` is in bytes from the start, which is 8-byte aligned. */
 export interface PlacedField {
@@ -17,6 +18,12 @@ export interface PlacedField {
 export interface FieldsLayout {
   readonly fields: readonly PlacedField[];
   readonly bytes: number;
+}
+
+/** The fields of a message. A buffer is not among them, and lies before them. */
+export interface MessageLayout extends FieldsLayout {
+  /** Name of the field that is a buffer. */
+  readonly buffer: string | undefined;
 }
 
 const BYTES: Readonly<Record<FieldKind['kind'], number>> = {
@@ -39,22 +46,41 @@ const RESERVED: readonly string[] = ['at', 'reply', 'value', 'constructor', '__p
  *   ACTORS_NOT_SUPPORTED for an `rdmaRef`.
  */
 export function layoutFields(owner: string, fields: Fields, limitBytes: number): FieldsLayout {
-  const entries = Object.entries(fields);
-  for (const [name, field] of entries) {
-    if (!/^[A-Za-z_$][\w$]*$/.test(name) || RESERVED.includes(name)) {
-      throw new ActorsError('ACTORS_DEFINITION_INVALID', `${owner}: "${name}" cannot name a field`);
-    }
-    if (!Object.hasOwn(BYTES, field.kind)) {
-      throw new ActorsError(
-        'ACTORS_DEFINITION_INVALID',
-        `${owner}: field ${name} has no known kind`,
-      );
-    }
-  }
+  return placeFields(owner, fields, 0, limitBytes);
+}
+
+/** The same of a message. */
+export function layoutMessage(owner: string, fields: MessageFields): MessageLayout {
+  const buffer = Object.keys(fields).find((name) => fields[name]?.kind === 'buffer');
+  if (buffer === undefined) return { ...placeFields(owner, fields, 0, INLINE_BYTES), buffer };
+  requireName(owner, buffer);
+  const { [buffer]: _, ...others } = fields;
+  return { ...placeFields(owner, others, ZeroCopyPayload.size, INLINE_BYTES), buffer };
+}
+
+function requireName(owner: string, name: string): void {
+  if (/^[A-Za-z_$][\w$]*$/.test(name) && !RESERVED.includes(name)) return;
+  throw new ActorsError('ACTORS_DEFINITION_INVALID', `${owner}: "${name}" cannot name a field`);
+}
+
+function placeFields(
+  owner: string,
+  fields: MessageFields,
+  start: number,
+  limitBytes: number,
+): FieldsLayout {
+  const entries = Object.entries(fields).map(([name, { kind }]) => {
+    requireName(owner, name);
+    if (kind !== 'buffer' && Object.hasOwn(BYTES, kind)) return { name, kind };
+    const fault = kind === 'buffer'
+      ? 'is a buffer; a message has one at most, a state or a reply none'
+      : 'has no known kind';
+    throw new ActorsError('ACTORS_DEFINITION_INVALID', `${owner}: field ${name} ${fault}`);
+  });
   const placed: PlacedField[] = [];
-  let at = 0;
+  let at = start;
   for (const width of WIDTHS) {
-    for (const [name, { kind }] of entries) {
+    for (const { name, kind } of entries) {
       if (BYTES[kind] !== width) continue;
       if (kind === 'rdmaRef') {
         const message = `${owner}: field ${name} is memory for RDMA, which is not built yet`;

@@ -1,6 +1,9 @@
 /** A behaviour as one thread runs it: layouts placed, views and senders generated. */
 import type { Asking } from './asking.js';
+import { fieldOf } from './buffers.js';
+import type { ThreadBuffers } from './buffers.js';
 import type { AnyBehaviour, BehaviourCode } from './contract/behaviour.js';
+import type { OwnedBuffer } from './contract/buffers.js';
 import { ActorsError } from './errors.js';
 import type { DropCounts } from './drop-counts.js';
 import type { DispatchedMessage, DispatchScope } from './generated/dispatch.js';
@@ -14,7 +17,6 @@ import { EXPIRED, viewClass } from './generated/views.js';
 import type { FieldsViewObject, ViewScope } from './generated/views.js';
 import type {
   FieldKind,
-  Fields,
   MessageKind,
   Payload,
   ReplyKind,
@@ -23,8 +25,8 @@ import type {
 } from './contract/messages.js';
 import type { References } from './references.js';
 import { ACTOR_HEAP_SIZE_MAX, INLINE_BYTES } from './limits.js';
-import { layoutFields, refsOf } from './message-layout.js';
-import type { FieldsLayout } from './message-layout.js';
+import { layoutFields, layoutMessage, refsOf } from './message-layout.js';
+import type { FieldsLayout, MessageLayout } from './message-layout.js';
 
 /** The ways to send one message. */
 export interface Senders {
@@ -39,7 +41,9 @@ export interface CompiledMessage extends Senders {
   readonly index: number;
   /** @throws ActorsError ACTORS_FIELD_INVALID where `tell` would */
   readonly checkFields: (payload: unknown) => void;
-  /** Names of its fields; undefined for a value. */
+  /** Name of its field that is a buffer. */
+  readonly buffer: string | undefined;
+  /** Names of its other fields; undefined for a value. */
   readonly fields: readonly string[] | undefined;
   /** True if the message carries nothing. */
   readonly bare: boolean;
@@ -66,6 +70,7 @@ export interface Program {
 
 /** What a program needs of its thread. */
 export interface ProgramScope extends SendScope, DispatchScope, ViewScope {
+  readonly buffers: ThreadBuffers;
   readonly dropped: DropCounts;
   readonly references: References;
   openValue(low: number, high: number, message: number, value: unknown): number;
@@ -73,7 +78,7 @@ export interface ProgramScope extends SendScope, DispatchScope, ViewScope {
   reply(payloadWord: number, message: CompiledMessage, result: unknown): void;
 }
 
-const VALUE_LAYOUT: FieldsLayout = Object.freeze({ fields: Object.freeze([]), bytes: 0 });
+const VALUE_LAYOUT: MessageLayout = Object.freeze({ fields: [], bytes: 0, buffer: undefined });
 const MESSAGES_MAX = 1_024;
 
 /** True for a message that is answered. */
@@ -100,22 +105,17 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
   for (const [index, [name, kind]] of entries.entries()) {
     const owner = `${behaviour.name}.${name}`;
     const request = isReply(kind) ? kind.request : kind;
-    const layout = isValue(request)
-      ? VALUE_LAYOUT
-      : layoutFields(owner, request as Fields, INLINE_BYTES);
+    const layout = isValue(request) ? VALUE_LAYOUT : layoutMessage(owner, request);
     if (isReply(kind)) checkResult(owner, kind.result);
     const senders = isValue(request)
       ? valueSenders(scope, index, behaviour.code.state === undefined)
-      : {
-          ...stepwiseSenders(scope, fieldsOpener(scope, layout, index, owner)),
-          tell: fieldsTeller(scope, layout, index, owner),
-          ...(isReply(kind) && { request: fieldsRequester(scope, layout, index, owner) }),
-        };
+      : fieldsSenders(scope, { layout, index, owner, isAsked: isReply(kind) });
     const bare = !isValue(request) && Object.keys(request).length === 0;
     const message: CompiledMessage = {
       name, index, ...senders,
       checkFields: fieldsChecker(scope, layout, owner),
       fields: isValue(request) ? undefined : layout.fields.map((field) => field.name),
+      buffer: layout.buffer,
       bare,
       result: isReply(kind) ? kind.result : undefined,
     };
@@ -161,8 +161,8 @@ export function targetsOf(
   scope: ProgramScope,
 ): Pick<Program, 'TellTarget' | 'AskTarget'> {
   const drops = code.mailbox === 'dropNewest';
-  const tellers = messages.map(({ name, tell }) =>
-    [name, drops ? dropping(scope, tell) : tell] as const);
+  const tellers = messages.map((message) =>
+    [message.name, drops ? dropping(scope, message) : message.tell] as const);
   return {
     TellTarget: tellClass(scope, Object.fromEntries(tellers)),
     AskTarget: askClass(scope, messages.filter(({ result }) => result !== undefined)),
@@ -170,14 +170,35 @@ export function targetsOf(
 }
 
 /** A teller that counts what a full mailbox refuses, and goes on. */
-function dropping(scope: ProgramScope, tell: Teller): Teller {
+function dropping(scope: ProgramScope, { tell, buffer }: CompiledMessage): Teller {
   return (low, high, payload) => {
     try {
       tell(low, high, payload);
     } catch (error) {
       if (!(error instanceof ActorsError) || error.code !== 'ACTORS_MAILBOX_FULL') throw error;
       scope.dropped.count(low, high);
+      if (buffer !== undefined) (fieldOf(payload, buffer) as OwnedBuffer).free();
     }
+  };
+}
+
+interface FieldsMessage {
+  readonly layout: MessageLayout;
+  readonly index: number;
+  /** Names it in errors. */
+  readonly owner: string;
+  readonly isAsked: boolean;
+}
+
+function fieldsSenders(scope: ProgramScope, message: FieldsMessage): Senders {
+  const { layout, index, owner, isAsked } = message;
+  const open = fieldsOpener(scope, layout, index, owner);
+  if (layout.buffer !== undefined)
+    return stepwiseSenders(scope, scope.buffers.opener(open, layout.buffer, owner));
+  return {
+    ...stepwiseSenders(scope, open),
+    tell: fieldsTeller(scope, layout, index, owner),
+    ...(isAsked && { request: fieldsRequester(scope, layout, index, owner) }),
   };
 }
 

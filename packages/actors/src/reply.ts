@@ -17,7 +17,7 @@ import type { ActorsErrorCode } from './errors.js';
 import type { FieldKind, ResultKind } from './contract/messages.js';
 import { ActorBlock, MessageSlot } from './layouts.js';
 import { INLINE_BYTES } from './limits.js';
-import { HOLDS_REFS, PayloadKind } from './phases.js';
+import { HOLDS_REFS } from './phases.js';
 import type { Doubt, ReplyInDoubt } from './protocol.js';
 import { isValue } from './program.js';
 import type { CompiledMessage } from './program.js';
@@ -27,7 +27,7 @@ import { isLetter, returnLetter } from './returned-letters.js';
 import { isOfSuccessor } from './stamp.js';
 import type { ActorThread } from './thread.js';
 import { UnknownBehaviours } from './unknown-behaviours.js';
-import { nameBlock, payloadIn } from './value-message.js';
+import { IN_BLOCK, nameBlock, payloadIn } from './value-message.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const BLOCK_WORDS = ActorBlock.size / 4;
@@ -38,7 +38,6 @@ const REPLY_SLOT = MessageSlot.plain.replySlot;
 const MESSAGE = MessageSlot.plain.message;
 const PAYLOAD_BYTES = MessageSlot.plain.payloadBytes;
 const FAILURE = 1;
-const KIND_SHIFT = 16;
 const FAILURE_TEXT_BYTES = INLINE_BYTES - 4;
 
 /** Codes that travel as a failed reply. */
@@ -170,7 +169,7 @@ function writeEncodedReply(
   }
   const block = given === 0 ? thread.heap.store(encoded) : given;
   nameBlock(thread, slot, block, encoded.length);
-  dispatchReply(thread, at, flags | (PayloadKind.zeroCopy << KIND_SHIFT), encoded.length);
+  dispatchReply(thread, at, flags | IN_BLOCK, encoded.length);
 }
 
 /**

@@ -15,6 +15,7 @@
  *   name and payload if the receiver's block may be another's: a worker died while it ended it.
  */
 import { indexOfId } from './actor-id.js';
+import { fieldOf } from './buffers.js';
 import type { ReturnedLetter } from './contract/letters.js';
 import type { DeadLetterCause } from './contract/inspection.js';
 import { CAUSES } from './dead-letters.js';
@@ -62,6 +63,8 @@ export function returnLetter(thread: ActorThread, slot: number, cause: DeadLette
   const toLow = words[at + TO_LOW];
   const toHigh = words[at + TO_HIGH];
   const receiver = receiverOf(thread, toLow, toHigh);
+  thread.references.lent.end(slot);
+  thread.buffers.endOfMessage(slot);
   mail.notices.enter(indexOfId(low));
   thread.letters.end(slot, cause);
   memory.slots.transfer(slot, thread.index);
@@ -168,12 +171,12 @@ function readPayload(
   if (names === undefined || View === undefined) return thread.readValue(slot);
   const view = new View();
   view.at = thread.payloadWord(slot);
-  const payload = Object.fromEntries(
-    names.map((name) => [name, (view as object as Record<string, unknown>)[name]]),
-  );
+  const payload = Object.fromEntries(names.map((name) => [name, fieldOf(view, name)]));
   for (const field of Object.values(payload))
     if (field instanceof ActorRefObject) thread.requireRef(field.low);
-  return payload;
+  // Last: a letter that waits for an import is in nobody's hand.
+  const buffer = messages[index]?.buffer;
+  return buffer === undefined ? payload : { ...payload, [buffer]: fieldOf(view, buffer) };
 }
 
 function headerOf(thread: ActorThread, slot: number): number {

@@ -10,6 +10,8 @@ import type { ActorInfo, SystemStats } from './contract/inspection.js';
 import type {
   ActorSystem, ActorSystemOptions, Reservation, ResolvedActorSystemOptions,
 } from './contract/system.js';
+import { THREAD_OWNER } from './buffers.js';
+import type { OwnedBuffer } from './contract/buffers.js';
 import { ActorsError } from './errors.js';
 import { endEverybody } from './end-of-all.js';
 import { inspectActor, inspectTree, systemStats, unsupervisedActors } from './inspect.js';
@@ -164,6 +166,11 @@ class MainSystem implements ActorSystem {
     const placement = placementOf(options?.worker, () => this.#takeWorker(), workers);
     const { low, high } = this.#thread.spawn(behaviour, given, placement);
     return this.#thread.makeRef(low, high) as ActorRef as ActorRef<B>;
+  }
+
+  allocate(sizeBytes: number): OwnedBuffer {
+    this.#checkRunning();
+    return this.#thread.buffers.allocate(THREAD_OWNER, sizeBytes);
   }
 
   actorOn<B extends AnyBehaviour>(node: string, name: string, behaviour: B): ActorRef<B> {

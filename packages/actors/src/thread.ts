@@ -11,6 +11,7 @@ import { createAsking } from './asking.js';
 import type { Asking } from './asking.js';
 import type { AnyBehaviour } from './contract/behaviour.js';
 import { BehaviourDirectory } from './behaviour-directory.js';
+import { ThreadBuffers } from './buffers.js';
 import { DeadLetters } from './dead-letters.js';
 import { DropCounts } from './drop-counts.js';
 import { ActorsError } from './errors.js';
@@ -77,6 +78,7 @@ export class ActorThread implements ProgramScope, RefHome {
   readonly newBlocks: NewBlocks;
   readonly dropped: DropCounts;
   readonly references: References;
+  readonly buffers: ThreadBuffers = new ThreadBuffers(this);
   /** The time of the worker's last look at the clock; 0 = look. */
   coarseMs = 0;
   readonly askTimeoutMs: number;

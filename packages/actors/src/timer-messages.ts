@@ -2,17 +2,17 @@
  * Messages of timers: written into a reserved slot when the timer is made, and sent from there when
  * it is due. Takes no credit of a mailbox; a slot that is not queued belongs to its timer.
  */
-import type { Fields, MessageKind } from './contract/messages.js';
+import type { MessageKind } from './contract/messages.js';
+import { ActorsError } from './errors.js';
 import { fieldsOpener } from './generated/senders.js';
 import type { Opener, OpenScope } from './generated/senders.js';
 import { ActorBlock, MessageSlot, ZeroCopyPayload } from './layouts.js';
-import { INLINE_BYTES } from './limits.js';
-import { layoutFields } from './message-layout.js';
+import { layoutMessage } from './message-layout.js';
 import { PayloadKind, payloadKind, TIMER_MESSAGE } from './phases.js';
 import { isReply, isValue } from './program.js';
 import type { Program } from './program.js';
 import type { ActorThread } from './thread.js';
-import { nameBlock, writeValue } from './value-message.js';
+import { IN_BLOCK, nameBlock, writeValue } from './value-message.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const LOCAL_DEBT = ActorBlock.plain.localDebt;
@@ -86,7 +86,9 @@ function composer(
     open: (...given) => reserve(thread, ...given),
     payloadWord: (slot) => thread.payloadWord(slot),
   };
-  return fieldsOpener(scope, layoutFields(owner, request as Fields, INLINE_BYTES), message, owner);
+  const layout = layoutMessage(owner, request);
+  if (layout.buffer === undefined) return fieldsOpener(scope, layout, message, owner);
+  throw new ActorsError('ACTORS_NOT_SUPPORTED', `${owner} has a buffer, which no timer sends`);
 }
 
 /** A slot with a tell's header, for a message that is not on its way. */
@@ -150,7 +152,7 @@ export function sendCopy(thread: ActorThread, slot: number, low: number, high: n
   const block = heap.store(heap.load(words[payload + ZeroCopyPayload.plain.pointer], length));
   let sent: number;
   try {
-    sent = mail.open(low, high, header, length);
+    sent = mail.open(low, high, header & ~IN_BLOCK, 0);
   } catch (error) {
     heap.free(block);
     throw error;

@@ -15,6 +15,9 @@ const PAYLOAD_BYTES = MessageSlot.plain.payloadBytes;
 const MESSAGE = MessageSlot.plain.message;
 const { pointer, generation, length: LENGTH } = ZeroCopyPayload.plain;
 
+/** Bit of a message's word: its payload is in a block. */
+export const IN_BLOCK: number = PayloadKind.zeroCopy << KIND_SHIFT;
+
 /** Takes a slot; `kind` are the bits of the payload in the message's word. */
 export type OpenSlot = (kind: number, payloadBytes: number) => number;
 
@@ -66,7 +69,7 @@ export function writeEncoded(
   const block = thread.heap.gather(encoded);
   let slot: number;
   try {
-    slot = open(holds | (PayloadKind.zeroCopy << KIND_SHIFT), encoded.length);
+    slot = open(holds, 0);
   } catch (error) {
     thread.heap.free(block);
     throw error;
@@ -75,13 +78,22 @@ export function writeEncoded(
   return slot;
 }
 
-/** Writes into a slot which block of the heap holds its payload. */
+/** Gives a block to a slot. Its word says so last: a successor frees what that names. */
 export function nameBlock(thread: ActorThread, slot: number, block: number, bytes: number): void {
   const { words, heap } = thread;
   const payload = thread.payloadWord(slot);
   words[payload + pointer] = block;
   words[payload + generation] = heap.generation(block);
   words[payload + LENGTH] = bytes;
+  words[payload - INLINE_WORD + PAYLOAD_BYTES] = bytes;
+  words[payload - INLINE_WORD + MESSAGE] |= IN_BLOCK;
+}
+
+/** The block of a slot's payload; 0 if it has none. */
+export function blockIn(thread: ActorThread, slot: number): number {
+  const payload = thread.payloadWord(slot);
+  const kind = payloadKind(thread.words[payload - INLINE_WORD + MESSAGE]);
+  return kind === PayloadKind.zeroCopy ? thread.words[payload + pointer] : 0;
 }
 
 /**
@@ -100,7 +112,8 @@ export function readValue(thread: ActorThread, slot: number, isLent: boolean): u
 
 /** What a slot carries, where it is: shared memory, until the slot or its payload is given back. */
 export function payloadIn(thread: ActorThread, slot: number): Uint8Array {
-  const at = payloadByte(thread, thread.payloadWord(slot));
+  const block = blockIn(thread, slot);
+  const at = block === 0 ? thread.payloadWord(slot) * 4 : thread.heap.byteOffset(block);
   return thread.bytes.subarray(at, at + payloadBytes(thread, slot));
 }
 
@@ -109,18 +122,12 @@ export function payloadBytes(thread: ActorThread, slot: number): number {
   return thread.words[thread.payloadWord(slot) - INLINE_WORD + PAYLOAD_BYTES];
 }
 
-/** Where it begins in the system's memory. */
-function payloadByte({ words, heap }: ActorThread, payload: number): number {
-  const isInHeap = payloadKind(words[payload - INLINE_WORD + MESSAGE]) === PayloadKind.zeroCopy;
-  return isInHeap ? heap.byteOffset(words[payload + pointer]) : payload * 4;
-}
-
 /** Takes the block of a slot's payload, of which the slot keeps nothing. */
 export function takeBlock(thread: ActorThread, slot: number): number {
   const { words } = thread;
   const payload = thread.payloadWord(slot);
   const at = payload - INLINE_WORD;
-  words[at + MESSAGE] &= ~(PayloadKind.zeroCopy << KIND_SHIFT);
+  words[at + MESSAGE] &= ~IN_BLOCK;
   words[at + PAYLOAD_BYTES] = 0;
   return words[payload + pointer];
 }
@@ -131,8 +138,10 @@ export function dropPayload(thread: ActorThread, slot: number): void {
   const payload = thread.payloadWord(slot);
   const at = payload - INLINE_WORD + MESSAGE;
   if ((words[at] & BY_REFERENCE) !== 0) thread.references.drop(slot);
+  thread.buffers.endOfMessage(slot);
   if (payloadKind(words[at]) !== PayloadKind.zeroCopy) return;
   thread.references.lent.end(slot);
-  thread.heap.free(words[payload + pointer], words[payload + generation]);
+  // First: a successor that gave up a share again would give up another's.
   words[at] &= (1 << KIND_SHIFT) - 1;
+  thread.heap.free(words[payload + pointer], words[payload + generation]);
 }

@@ -9,13 +9,16 @@
  *   wait pay nothing. A worker looks before it runs turns; besides, a timer looks after 1 ms, then
  *   after twice as long up to 16 ms, and from 1 ms again when a message was sent. The stand-in of
  *   an actor elsewhere does tell one waiter: its mail goes faster than a timer looks.
- * WAITING-3: what waits is a copy: the caller may change its payload, and a view may end.
+ * WAITING-3: what waits is a copy: the caller may change its payload, and a view may end. A buffer
+ *   is moved at once, and freed if its tell fails.
  *
  * A message goes to its receiver also when the actor that sent it has ended meanwhile.
  */
 import type { Timer } from '@ganglion/runtime/contract';
 import { indexOfId } from './actor-id.js';
 import { ASK_TIMEOUT_MAX_MS } from './ask-table.js';
+import { fieldOf, THREAD_OWNER } from './buffers.js';
+import type { OwnedBuffer } from './contract/buffers.js';
 import type { TellWaitOptions } from './contract/messages.js';
 import { ActorsError } from './errors.js';
 import { ActorBlock, StandInHeap } from './layouts.js';
@@ -45,6 +48,11 @@ interface Waiter {
   readonly deadlineMs: number;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
+}
+
+/** A payload that waits. */
+interface Prepared extends Pick<Waiter, 'send'> {
+  readonly buffer?: OwnedBuffer;
 }
 
 /** Whom somebody waits for. */
@@ -176,15 +184,19 @@ export class WaitingTells {
     }
     return new Promise<void>((resolve, reject) => {
       const { clock, mail } = this.#thread;
+      const { send, buffer } = this.#prepare(to, message, payload);
       const waiter: Waiter = {
         message,
-        send: this.#prepare(to, message, payload),
+        send,
         fromLow: mail.stamp.fromLow,
         fromHigh: mail.stamp.fromHigh,
         timeoutMs,
         deadlineMs: clock.monotonicMs() + timeoutMs,
         resolve,
-        reject,
+        reject: (error) => {
+          buffer?.free();
+          reject(error);
+        },
       };
       this.#size += 1;
       const { low, high } = to;
@@ -199,14 +211,15 @@ export class WaitingTells {
   }
 
   /** Copies a payload: a value once and for all as it travels (WAITING-3). */
-  #prepare({ low, high }: Receiver, message: CompiledMessage, payload: unknown): () => void {
-    const { fields, index, tell } = message;
+  #prepare({ low, high }: Receiver, message: CompiledMessage, payload: unknown): Prepared {
+    const { fields, index, tell, name: taker, buffer: field } = message;
     const thread = this.#thread;
     if (fields !== undefined) {
       message.checkFields(payload);
-      const given = payload as Readonly<Record<string, unknown>> | undefined;
-      const copy = given && Object.fromEntries(fields.map((name) => [name, given[name]]));
-      return () => tell(low, high, copy);
+      const copy = Object.fromEntries(fields.map((name) => [name, fieldOf(payload, name)]));
+      if (field === undefined) return { send: () => tell(low, high, copy) };
+      const buffer = thread.buffers.move(fieldOf(payload, field), THREAD_OWNER, taker);
+      return { send: () => tell(low, high, { ...copy, [field]: buffer }), buffer };
     }
     const before = thread.refsEncoded;
     const { parts, length } = encodeFor(thread, low, payload);
@@ -216,10 +229,11 @@ export class WaitingTells {
     const holds = thread.refsEncoded === before ? 0 : HOLDS_REFS;
     const open = (kind: number, bytes: number): number =>
       thread.mail.open(low, high, index | kind, bytes);
-    return () => {
+    const send = (): void => {
       thread.send(low, writeEncoded(thread, encoded, holds, open));
       this.#spare = memory;
     };
+    return { send };
   }
 
   #takeSpare(length: number): Buffer {

@@ -4,6 +4,7 @@
  */
 import type { Clock, Random } from '@ganglion/runtime/contract';
 import type { HostArena } from '@ganglion/memory/contract';
+import type { BufferKeeper } from './buffers.js';
 import type { SupervisorCaller } from './calls.js';
 import type { Fields, MessageView, Messages, StateView } from './messages.js';
 import type { NameRegistry } from './names.js';
@@ -82,12 +83,12 @@ export interface Self<S, M> extends NameRegistry, Relating, SupervisorCaller, Ti
 }
 
 /** `self` of an isolate-state actor, which may replace its state. */
-export interface IsolateSelf<S, M> extends Omit<Self<S, M>, 'state'> {
+export interface IsolateSelf<S, M> extends Omit<Self<S, M>, 'state'>, BufferKeeper {
   state: S;
 }
 
 /** `self` while the state does not exist yet. */
-export type InitSelf<M> = Omit<Self<never, M>, 'state'>;
+export type InitSelf<M> = Omit<IsolateSelf<never, M>, 'state'>;
 
 /** The reductions that a `yield` of a generator handler costs, from 1. @default 1 */
 export type Yielded = number | undefined;

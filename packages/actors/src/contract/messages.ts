@@ -1,4 +1,5 @@
 /** Types of state fields and messages, as users declare and handle them. */
+import type { OwnedBuffer } from './buffers.js';
 import type { GpuRef } from './gpu-ref.js';
 import type { ActorRef, Protocol } from './ref.js';
 
@@ -16,6 +17,11 @@ export interface ScalarKind {
 export interface RefKind<P> {
   readonly kind: 'ref';
   readonly [PHANTOM]?: () => P;
+}
+
+/** A zero-copy buffer, 32 bytes. */
+export interface BufferKind {
+  readonly kind: 'buffer';
 }
 
 /** Memory of a device, 32 bytes. */
@@ -44,8 +50,13 @@ export interface Fields {
   readonly [name: string]: FieldKind;
 }
 
+/** The same of a message, where one may be a buffer. */
+export interface MessageFields {
+  readonly [name: string]: FieldKind | BufferKind;
+}
+
 /** What a message carries. */
-export type Payload = Fields | ValueKind<unknown>;
+export type Payload = MessageFields | ValueKind<unknown>;
 
 /** What a reply carries. */
 export type ResultKind = FieldKind | ValueKind<unknown>;
@@ -72,7 +83,9 @@ export type FieldValue<K> = K extends ScalarKind
     ? ActorRef<P>
     : K extends GpuRefKind
       ? GpuRef
-      : never;
+      : K extends BufferKind
+        ? OwnedBuffer
+        : never;
 
 /** The JavaScript type of a result. */
 export type ResultValue<R> = R extends ValueKind<infer T> ? T : FieldValue<R>;

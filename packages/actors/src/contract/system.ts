@@ -3,6 +3,7 @@ import type { HostArena } from '@ganglion/memory/contract';
 import type {
   AnyBehaviour, ExitReason, ExitRequest, SingletonArguments, SpawnArguments,
 } from './behaviour.js';
+import type { BufferAllocator } from './buffers.js';
 import type { Neighbour } from './cluster.js';
 import type { ActorInfo, DeadLetterCause, SystemStats } from './inspection.js';
 import type { ClusterNameRegistry, NameRegistry } from './names.js';
@@ -165,7 +166,7 @@ export interface Reservation {
 }
 
 /** An actor system. Every method is called on the thread that created the system. */
-export interface ActorSystem extends NameRegistry, ClusterNameRegistry {
+export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameRegistry {
   readonly options: ResolvedActorSystemOptions;
   /** What was reserved at start, by section. */
   readonly reserved: readonly Reservation[];

@@ -8,9 +8,10 @@
  * V8 puts a function of up to 27 bytes of bytecode into its caller whatever else is there. The
  * accessors of integers have at most that many; one that is called instead costs 4 ns.
  */
+import type { ThreadBuffers } from '../buffers.js';
 import { ActorsError } from '../errors.js';
 import { checkedGpuRef, readGpuRef, writeGpuRef } from '../gpu-refs.js';
-import type { FieldsLayout, PlacedField } from '../message-layout.js';
+import type { FieldsLayout, MessageLayout, PlacedField } from '../message-layout.js';
 import type { RefCache } from '../ref-cache.js';
 import { compileIn } from './compile.js';
 import type { GeneratedMemory } from './compile.js';
@@ -21,6 +22,7 @@ export interface ViewScope extends GeneratedMemory {
   readonly system: object;
   /** Says whether views expire (VIEW-1). */
   readonly references: { readonly isChecked: boolean };
+  readonly buffers: Pick<ThreadBuffers, 'inMessage'>;
   readonly refIn: RefCache['refIn'];
 }
 
@@ -62,8 +64,8 @@ export const GPU_REF_NAMES: Readonly<Record<string, unknown>> =
   Object.freeze({ checkedGpuRef, readGpuRef, writeGpuRef });
 
 /** What throws for each field. Without an argument, so that accessors stay small. */
-function refusals({ fields }: FieldsLayout): Readonly<Record<string, () => never>> {
-  return Object.fromEntries(fields.map(({ name }) => [`expired_${name}`, () => {
+function refusals(names: readonly string[]): Readonly<Record<string, () => never>> {
+  return Object.fromEntries(names.map((name) => [`expired_${name}`, () => {
     throw viewExpired(`the field ${name} was used after the turn of its message or state`);
   }]));
 }
@@ -95,22 +97,26 @@ function refuse(name: string): never {
  */
 export function viewClass(
   scope: ViewScope,
-  layout: FieldsLayout,
+  { fields, buffer }: FieldsLayout & Partial<MessageLayout>,
   methods = '',
   names: Readonly<Record<string, unknown>> = {},
 ): new () => FieldsViewObject {
   const { isChecked } = scope.references;
-  const accessors = layout.fields.map((field) => {
+  const atOf = (name: string): string => (isChecked ? `(this.at || expired_${name}())` : 'this.at');
+  const accessors = fields.map((field) => {
     const { name, kind, offset } = field;
-    const at = isChecked ? `(this.at || expired_${name}())` : 'this.at';
+    const at = atOf(name);
     return `get ${name}() { return ${READ[kind](at, offset)}; }
       set ${name}(value) { ${stored(field)} ${WRITE[kind](at, offset, 'value')} }`;
   });
+  if (buffer !== undefined)
+    accessors.push(`get ${buffer}() { return scope.buffers.inMessage(${atOf(buffer)}); }`);
+  const all = fields.map(({ name }) => name).concat(buffer ?? []);
   return compileIn(
     scope,
     {
       scope, refIn: scope.refIn, unset: UNSET, unsetGpuRef: UNSET_GPU_REF, refuse, ...GPU_REF_NAMES,
-      ...(isChecked ? refusals(layout) : {}), ...names,
+      ...(isChecked ? refusals(all) : {}), ...names,
     },
     `return class {
       constructor() { this.at = 0; }

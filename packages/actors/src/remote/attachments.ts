@@ -7,14 +7,9 @@
  * ATTACHMENT-2: what has come and must wait leaves the heap, but for some that are in at most an
  *   eighth of its segments. Else a message could wait for room that others have who wait for it.
  */
-import { MessageSlot } from '../layouts.js';
-import { INLINE_BYTES } from '../limits.js';
-import { payloadKind, PayloadKind } from '../phases.js';
 import type { ActorThread } from '../thread.js';
-import { payloadIn, takeBlock } from '../value-message.js';
+import { blockIn, payloadIn, takeBlock } from '../value-message.js';
 
-const INLINE_WORD = MessageSlot.offset.inline / 4;
-const MESSAGE = MessageSlot.plain.message;
 /** From this size on a copy costs more than what an attachment brings with it. */
 const ATTACHED_BYTES_MIN = 16_384;
 
@@ -33,8 +28,7 @@ export class Attachments {
   /** Takes a large payload out of its slot, where it leaves none; undefined for all others. */
   lend(slot: number): Uint8Array | undefined {
     const thread = this.#thread;
-    const header = thread.words[thread.payloadWord(slot) - INLINE_WORD + MESSAGE];
-    if (payloadKind(header) !== PayloadKind.zeroCopy) return undefined;
+    if (blockIn(thread, slot) === 0) return undefined;
     const payload = payloadIn(thread, slot);
     if (payload.length < ATTACHED_BYTES_MIN) return undefined;
     this.#blocks.set(payload, takeBlock(thread, slot));
@@ -54,10 +48,10 @@ export class Attachments {
 
   /**
    * The block for a payload that a message is to have: the one that it came in, or a new one; 0 for
-   * one that fits a slot. `settle` follows. @throws ActorsError ACTORS_HEAP_EXHAUSTED
+   * an empty one. `settle` follows. @throws ActorsError ACTORS_HEAP_EXHAUSTED
    */
   blockFor(payload: Uint8Array): number {
-    if (payload.length <= INLINE_BYTES) return 0;
+    if (payload.length === 0) return 0;
     return this.#blocks.get(payload) ?? this.#thread.heap.store(payload);
   }
 

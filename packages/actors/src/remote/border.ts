@@ -205,11 +205,13 @@ export class Border {
 /** What a payload is: an encoded value, or fields with references at `refs`. */
 export interface Carried extends Pick<MessageShape, 'isValue' | 'refs'> {
   readonly holdsRefs?: boolean;
+  /** Only of a message's shape. */
+  readonly hasBuffer?: boolean;
 }
 
 /** True for fields that cross as they are. */
-export function isPlain({ isValue, refs }: Carried): boolean {
-  return !isValue && refs.length === 0;
+export function isPlain({ isValue, hasBuffer, refs }: MessageShape): boolean {
+  return !isValue && !hasBuffer && refs.length === 0;
 }
 
 /** What an answer carries; bit 0 of its word says that it is a failure's text. */

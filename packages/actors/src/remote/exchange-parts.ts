@@ -5,6 +5,7 @@ import type { ActorThread } from '../thread.js';
 import type { Placement } from '../worker-threads.js';
 import type { Attachments } from './attachments.js';
 import type { Border } from './border.js';
+import type { Cargo } from './cargo.js';
 import type { Shapes } from './shapes.js';
 import type { PlantTree } from './singleton-trees.js';
 import type { DeputyBlocks } from './watches.js';
@@ -37,4 +38,5 @@ export interface MailParts {
   readonly border: Border;
   readonly shapes: Shapes;
   readonly attachments: Attachments;
+  readonly cargo: Cargo;
 }

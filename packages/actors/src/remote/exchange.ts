@@ -21,6 +21,7 @@ import type { ActorThread } from '../thread.js';
 import { Attachments } from './attachments.js';
 import { Bonds } from './bonds.js';
 import { Border } from './border.js';
+import { Cargo } from './cargo.js';
 import { ClusterActors } from './cluster-actors.js';
 import { shipCorked } from './cork.js';
 import type { ExchangeParts } from './exchange-parts.js';
@@ -87,7 +88,8 @@ export class Exchange {
     });
     const shapes = (this.#shapes = new Shapes(thread.directory));
     this.#attachments = new Attachments(thread);
-    const mail = { thread, border: this.#border, shapes, attachments: this.#attachments };
+    const cargo = new Cargo(thread, this.#border, this.#attachments);
+    const mail = { thread, border: this.#border, shapes, attachments: this.#attachments, cargo };
     this.#letters = new Letters(mail);
     this.#outgoing = new OutgoingMail(mail, this.#letters);
     this.#incoming = new IncomingMail(mail);

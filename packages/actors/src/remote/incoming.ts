@@ -11,7 +11,7 @@ import type { ActorsErrorCode } from '../errors.js';
 import type { MessageShape, ResultShape } from '../behaviour-shape.js';
 import { MessageSlot } from '../layouts.js';
 import { isOverLimit } from '../memory.js';
-import { HOLDS_REFS, PayloadKind } from '../phases.js';
+import { HOLDS_REFS } from '../phases.js';
 import { failedOutcome, readOutcome } from '../reply.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
@@ -19,18 +19,18 @@ import type { Attachments } from './attachments.js';
 import { answerOf, isPlain, valueOf } from './border.js';
 import type { Border } from './border.js';
 import { Bursts } from './bursts.js';
+import type { Cargo } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import type { Frame, FrameReader } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
 import type { Shapes } from './shapes.js';
-import { nameBlock, takeBlock } from '../value-message.js';
+import { takeBlock } from '../value-message.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const { askThread: ASK_THREAD, askTicket: ASK_TICKET, replySlot: REPLY_SLOT } = MessageSlot.plain;
 const MESSAGE_MASK = 0xffff;
-const KIND_SHIFT = 16;
 /** A node sends until it hears of it: the links have some 8 MiB more on their way. */
 const PAUSE = Object.freeze({ runs: 1_024, frames: 16_384, bytes: 2 ** 22 });
 /** So many small messages keep an actor busy until the node has heard of it. */
@@ -62,16 +62,18 @@ export class IncomingMail {
   readonly #border: Border;
   readonly #shapes: Shapes;
   readonly #attachments: Attachments;
+  readonly #cargo: Cargo;
   readonly #bursts: Bursts;
   readonly #queues = new Map<string, Queue>();
   readonly #questions = new Map<number, Question>();
   #ticket = 0;
 
-  constructor({ thread, border, shapes, attachments }: MailParts) {
+  constructor({ thread, border, shapes, attachments, cargo }: MailParts) {
     this.#thread = thread;
     this.#border = border;
     this.#shapes = shapes;
     this.#attachments = attachments;
+    this.#cargo = cargo;
     this.#bursts = new Bursts(thread);
   }
 
@@ -186,9 +188,8 @@ export class IncomingMail {
     const behaviour = this.#thread.behaviourOf(own.low, own.high);
     if (behaviour < 0) return this.#refuse(peer, frame, 'ACTORS_EXITED', 'has ended');
     const message = this.#shapes.of(behaviour)?.messages[frame.detail & MESSAGE_MASK];
-    const isWhole = message?.isValue === true || message?.bytes === frame.payloadBytes;
     const isAnswered = message?.result !== 'none' || frame.kind === FrameKind.tell;
-    if (message === undefined || !isWhole || !isAnswered) {
+    if (message === undefined || !isWhole(message, frame) || !isAnswered) {
       const text = `of node ${peer.id} is another version`;
       return this.#refuse(peer, frame, 'ACTORS_BEHAVIOUR_UNKNOWN', text);
     }
@@ -231,28 +232,26 @@ export class IncomingMail {
     const { mail } = thread;
     const detail = frame.detail & (MESSAGE_MASK | (message.isValue ? HOLDS_REFS : 0));
     const carried = message.isValue ? valueOf(detail) : message;
-    const payload = this.#border.enter(peer, carried, frame);
+    const entering = this.#cargo.enter(peer, carried, frame);
+    const { inline, large } = entering;
     const isAsk = frame.kind === FrameKind.ask;
     const from = this.#senderOf(peer, frame);
-    const block = this.#attachments.blockFor(payload);
-    const kind = block === 0 ? 0 : PayloadKind.zeroCopy << KIND_SHIFT;
+    const block = this.#attachments.blockFor(large);
     mail.stamp.setFrom(from.low, from.high);
     let reserved = 0;
     let slot: number;
     try {
       if (isAsk) reserved = mail.reserve(own.low);
-      slot = mail.open(own.low, own.high, detail | kind, payload.length);
+      slot = mail.open(own.low, own.high, detail, inline.length);
     } catch (error) {
       if (reserved !== 0) mail.release(reserved);
-      this.#attachments.settle(payload, block, false);
+      this.#attachments.settle(large, block, false);
       throw error;
     } finally {
       mail.stamp.setFrom(0, 0);
     }
-    const at = thread.payloadWord(slot);
-    if (block === 0) thread.bytes.set(payload, at * 4);
-    else nameBlock(thread, slot, block, payload.length);
-    if (isAsk) this.#enterAsk(at - INLINE_WORD, reserved);
+    this.#cargo.write(slot, entering, block);
+    if (isAsk) this.#enterAsk(thread.payloadWord(slot) - INLINE_WORD, reserved);
     const isSent = mail.send(own.low, slot);
     if (!isSent) {
       // The message goes back with its payload, which may be in the block.
@@ -260,7 +259,7 @@ export class IncomingMail {
       mail.release(slot);
       if (reserved !== 0) mail.release(reserved);
     }
-    if (block !== 0) this.#attachments.settle(payload, block, isSent);
+    if (block !== 0) this.#attachments.settle(large, block, isSent);
     if (!isSent) throw new ActorsError('ACTORS_EXITED', 'the actor has ended');
     if (isAsk)
       this.#questions.set(this.#ticket, { peer, number: frame.number, result: message.result });
@@ -289,6 +288,10 @@ export class IncomingMail {
     } else peer.send(FrameKind.bounce, frame);
     return true;
   }
+}
+
+function isWhole({ isValue, hasBuffer, bytes }: MessageShape, frame: FrameReader): boolean {
+  return hasBuffer ? frame.payloadBytes > 0 : isValue || frame.payloadBytes === bytes;
 }
 
 function queueKey({ number }: Peer, { low, high }: IdWords): string {

@@ -9,17 +9,16 @@
 import { indexOfId } from '../actor-id.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
 import { MessageSlot } from '../layouts.js';
-import {
-  BY_REFERENCE, HOLDS_REFS, PayloadKind, RETURNED_MESSAGE, TIMER_MESSAGE,
-} from '../phases.js';
+import { BY_REFERENCE, HOLDS_REFS, RETURNED_MESSAGE, TIMER_MESSAGE } from '../phases.js';
 import { refuseRequest } from '../reply.js';
 import { causeBits, postLetter } from '../returned-letters.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
-import { nameBlock, payloadIn } from '../value-message.js';
 import type { Attachments } from './attachments.js';
 import { valueOf } from './border.js';
 import type { Border, Carried } from './border.js';
+import { NO_CARGO } from './cargo.js';
+import type { Cargo, Entering } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
@@ -54,7 +53,7 @@ interface Written {
   readonly header: number;
   readonly index: number;
   readonly receiver: number;
-  readonly payload: Uint8Array;
+  readonly payload: Entering;
 }
 
 /** See the file's header. */
@@ -63,12 +62,14 @@ export class Letters {
   readonly #border: Border;
   readonly #shapes: Shapes;
   readonly #attachments: Attachments;
+  readonly #cargo: Cargo;
 
-  constructor({ thread, border, shapes, attachments }: MailParts) {
+  constructor({ thread, border, shapes, attachments, cargo }: MailParts) {
     this.#thread = thread;
     this.#border = border;
     this.#shapes = shapes;
     this.#attachments = attachments;
+    this.#cargo = cargo;
   }
 
   /** What a frame says of the sender of the message at word `at` (LETTER-1). */
@@ -94,14 +95,15 @@ export class Letters {
     const index = words[at + MESSAGE_INDEX];
     const from = this.#border.actorOf(words[at + FROM_LOW], words[at + FROM_HIGH]);
     const carried = this.#carried(behaviour, index, header);
+    const number = behaviour < 0 ? 0 : 1 + this.#border.tell(peer, behaviour);
+    const { payload, rest, attachment } = this.#cargo.leave(peer, carried, slot);
     peer.send(FrameKind.letter, {
       ...actor,
       fromLow: from.low,
       fromHigh: from.high,
-      number: behaviour < 0 ? 0 : 1 + this.#border.tell(peer, behaviour),
       detail: (header & ~KIND_BITS & ~MESSAGE_MASK) | index,
-      ...this.#border.leave(peer, carried, payloadIn(thread, slot)),
-    });
+      number, payload, rest,
+    }, attachment);
     thread.letters.drop(slot);
     thread.finish(slot);
   }
@@ -114,7 +116,7 @@ export class Letters {
     const behaviour = peer.behaviours.get(frame.number - 1) ?? -1;
     const index = frame.detail & MESSAGE_MASK;
     const carried = this.#carried(behaviour, index, frame.detail);
-    const payload = behaviour < 0 ? new Uint8Array(0) : this.#border.enter(peer, carried, frame);
+    const payload = behaviour < 0 ? NO_CARGO : this.#cargo.enter(peer, carried, frame);
     const key = idKey(frame.fromLow, frame.fromHigh);
     const from = peer.standIns.get(key)?.[0] ?? peer.ended.get(key) ?? NOBODY;
     const header = (frame.detail & LETTER_BITS) | RETURNED_MESSAGE;
@@ -132,7 +134,7 @@ export class Letters {
     const { detail } = frame;
     const index = detail & MESSAGE_MASK;
     const carried = this.#carried(standIn.behaviour, index, detail);
-    const payload = this.#border.enter(undefined, carried, frame);
+    const payload = this.#cargo.enter(undefined, carried, frame);
     const sender = this.#border.ownOf({ low: frame.fromLow, high: frame.fromHigh });
     if (sender === undefined || !thread.isAlive(sender.low, sender.high)) {
       const header = detail & LETTER_BITS;
@@ -168,7 +170,7 @@ export class Letters {
     const slot = mail.reserve(from.low);
     let block: number;
     try {
-      block = this.#attachments.blockFor(payload);
+      block = this.#attachments.blockFor(payload.large);
     } catch (error) {
       mail.release(slot);
       throw error;
@@ -177,14 +179,13 @@ export class Letters {
     mail.stamp.write(at);
     words[at + FROM_LOW] = from.low;
     words[at + FROM_HIGH] = from.high;
-    words[at + MESSAGE] = header | (block === 0 ? 0 : PayloadKind.zeroCopy << KIND_SHIFT);
-    words[at + PAYLOAD_BYTES] = payload.length;
+    words[at + MESSAGE] = header;
+    words[at + PAYLOAD_BYTES] = payload.inline.length;
     words[at + ASK_THREAD] = 0;
     words[at + MESSAGE_INDEX] = index;
     words[at + RECEIVER] = receiver;
-    if (block === 0) thread.bytes.set(payload, thread.payloadWord(slot) * 4);
-    else nameBlock(thread, slot, block, payload.length);
-    if (block !== 0) this.#attachments.settle(payload, block, true);
+    this.#cargo.write(slot, payload, block);
+    if (block !== 0) this.#attachments.settle(payload.large, block, true);
     return slot;
   }
 }

@@ -12,14 +12,16 @@
 import type { MessageShape } from '../behaviour-shape.js';
 import { textOf } from '../errors.js';
 import { ActorBlock, MessageSlot } from '../layouts.js';
+import { INLINE_BYTES } from '../limits.js';
 import { HOLDS_REFS, RETURNED_MESSAGE } from '../phases.js';
 import { answerRequest, refuseRequest } from '../reply.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
-import { payloadBytes, payloadIn } from '../value-message.js';
+import { payloadBytes } from '../value-message.js';
 import type { Attachments } from './attachments.js';
 import { answerOf, isPlain, valueOf } from './border.js';
 import type { Border } from './border.js';
+import type { Cargo } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
@@ -36,7 +38,6 @@ const {
 const { mailboxHead, scheduled } = ActorBlock.plain;
 const { remoteStack } = ActorBlock.word;
 const MESSAGE_MASK = 0xffff;
-const NOTHING = new Uint8Array(0);
 /** What one stand-in sends before the next. */
 const BATCH = Object.freeze({ messages: 256, bytes: 2 ** 20 });
 /** Batches of one step; then the links have their turn. */
@@ -49,18 +50,20 @@ export class OutgoingMail {
   readonly #shapes: Shapes;
   readonly #letters: Letters;
   readonly #attachments: Attachments;
+  readonly #cargo: Cargo;
   /** Stand-ins whose mail waits (OUTGOING-1). */
   readonly #held = new Set<StandIn>();
   #lastAsk = 0;
   /** Messages that the present batch may still have, with the one in hand. */
   #left = 0;
 
-  constructor({ thread, border, shapes, attachments }: MailParts, letters: Letters) {
+  constructor({ thread, border, shapes, attachments, cargo }: MailParts, letters: Letters) {
     this.#thread = thread;
     this.#border = border;
     this.#shapes = shapes;
     this.#letters = letters;
     this.#attachments = attachments;
+    this.#cargo = cargo;
   }
 
   /** Sends the mail of scheduled stand-ins, or holds it back. True if a waiter was called. */
@@ -180,10 +183,7 @@ export class OutgoingMail {
       return;
     }
     const carried = message.isValue ? valueOf(header) : message;
-    const given = payloadIn(thread, slot);
-    const { payload: changed, rest } = this.#border.leave(peer, carried, given);
-    const attachment = changed === given ? this.#attachments.lend(slot) : undefined;
-    const payload = attachment === undefined ? changed : NOTHING;
+    const { payload, rest, attachment } = this.#cargo.leave(peer, carried, slot);
     const detail = header & (MESSAGE_MASK | HOLDS_REFS);
     // Named one by one: spreading them took a quarter of this thread's time.
     const { low, high } = actor;
@@ -219,7 +219,8 @@ export class OutgoingMail {
     try {
       const carried = answerOf(result, detail);
       const entered = this.#border.enter(peer, carried, { payload, rest });
-      const block = carried.isValue ? this.#attachments.blockFor(entered) : 0;
+      const isLarge = carried.isValue && entered.length > INLINE_BYTES;
+      const block = isLarge ? this.#attachments.blockFor(entered) : 0;
       const isTaken = answerRequest(thread, slot, detail, entered, block);
       if (block !== 0) this.#attachments.settle(entered, block, isTaken);
     } catch (error) {

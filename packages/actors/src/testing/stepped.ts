@@ -33,6 +33,7 @@ import type { ActorRefObject } from '../ref-object.js';
 import { ClusterCalls } from '../remote/cluster-calls.js';
 import { requestActor } from '../remote/request.js';
 import { drainInbox } from '../reply.js';
+import { THREAD_OWNER } from '../buffers.js';
 import { RunQueue } from '../run-queue.js';
 import type { WorkerQueue } from '../run-queue.js';
 import { schedulerComponents } from '../scheduler.js';
@@ -121,6 +122,8 @@ export interface SteppedSystem {
   readonly unregisterInCluster: ActorSystem['unregisterInCluster'];
   readonly actorInCluster: ActorSystem['actorInCluster'];
   readonly sharded: ActorSystem['sharded'];
+  /** A buffer of the main thread. */
+  readonly allocate: ActorSystem['allocate'];
   /** Leaves its cluster. The system is not stopped. */
   readonly leave: ActorSystem['leave'];
   /** The same actor, as a worker's thread addresses it. */
@@ -196,6 +199,9 @@ class Stepped implements SteppedSystem {
     behaviour: B,
     ...args: SpawnArguments<B>
   ): ActorRef<B> => requestActor(this.main, behaviour, { node, args: args[0] }).as(behaviour);
+
+  readonly allocate: SteppedSystem['allocate'] = (sizeBytes) =>
+    this.main.buffers.allocate(THREAD_OWNER, sizeBytes);
 
   readonly actorOn = <B extends AnyBehaviour>(
     node: string,

@@ -242,6 +242,7 @@ export class Lives {
   ): void {
     const words = this.words;
     this.thread.actorTimers.ended(index);
+    this.thread.buffers.endOfActor(index);
     const isSupervised = words[block + RESTART_TYPE] !== 0;
     this.onExit(words[block + ID_LOW], reason, text, isSupervised);
     if (!isSupervised) {

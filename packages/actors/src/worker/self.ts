@@ -1,7 +1,9 @@
 /** The object that handlers get as `self`. */
 import type { Clock, Random } from '@ganglion/runtime/contract';
 import type { HostArena } from '@ganglion/memory/contract';
+import { indexOfId } from '../actor-id.js';
 import type { AnyBehaviour, ExitRequest, SpawnOptions } from '../contract/behaviour.js';
+import type { OwnedBuffer } from '../contract/buffers.js';
 import type { NameRegistry, WhenRegisteredOptions } from '../contract/names.js';
 import { ActorsError } from '../errors.js';
 import { ActorBlock } from '../layouts.js';
@@ -120,6 +122,25 @@ export class ActorSelf implements NameRegistry, Relating {
     const { thread } = this.home;
     if (this.isOver) throw thread.actorTimers.ofEnded(this.low);
     return thread.actorTimers.later(this, delayMs, target, isInterval);
+  }
+
+  allocate(sizeBytes: number): OwnedBuffer {
+    return this.home.thread.buffers.allocate(this.keeper(), sizeBytes);
+  }
+
+  keep(buffer: OwnedBuffer): OwnedBuffer {
+    return this.home.thread.buffers.move(buffer, this.keeper(), 'keep()');
+  }
+
+  /** The index of an actor that may own buffers (OWNED-4). */
+  private keeper(): number {
+    this.check();
+    const { thread } = this.home;
+    if (this.isOver) throw new ActorsError('ACTORS_EXITED', 'an actor that ends takes no buffers');
+    const program = thread.programAt(thread.behaviourOf(this.low, this.high), this.low);
+    if (program.stateLayout === undefined) return indexOfId(this.low);
+    const text = `${program.behaviour.name} has shared state: only actors with init own buffers`;
+    throw new ActorsError('ACTORS_NOT_SUPPORTED', text);
   }
 
   native<T>(call: () => T): T {

@@ -1,6 +1,6 @@
 /** The blocks of remote/bulk, and how one is checked. The programs of the peers have the same. */
 
-/** What fits a message with its number: encoded, a value has at most 1 MiB. */
+/** Just below 1 MiB, so that it could travel in an encoded value as well. */
 export const BLOCK_BYTES: number = 2 ** 20 - 64;
 
 const PERIOD = 251;

@@ -1,8 +1,9 @@
 /** `ganglion node`, as three people start it on one machine. */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { inRoot } from '../bootstrap/paths.mjs';
 import { makeFolder } from './command.mjs';
+import { faultyLink } from './faulty-link.mjs';
 import { freePorts } from './free-ports.mjs';
 
 const SCRIPT = inRoot('examples', 'nodes', 'dist', 'main.js');
@@ -16,15 +17,26 @@ afterEach(async () => {
   place.remove();
 });
 
+const LONG = { tags: 'long' };
+
+const freeAddresses = async (count) =>
+  (await freePorts(count)).map((port) => `tcp://127.0.0.1:${port}`);
+
+function launch(id, listen, ...how) {
+  const node = place.start('node', '--id', id, '--listen', listen, '--workers=1', ...how);
+  started.push(node);
+  return node;
+}
+
+async function start(id, listen, ...how) {
+  const node = launch(id, listen, SCRIPT, ...how);
+  await node.waitForOutput('stdout', `ready      node ${id} of cluster ganglion at ${listen}\n`);
+  return node;
+}
+
 test('APP_NODE_ENDED: three commands make a cluster; one leaves, one is frozen out', async () => {
   place = makeFolder();
-  const [first, second, third] = (await freePorts(3)).map((port) => `tcp://127.0.0.1:${port}`);
-  const start = async (id, listen, ...how) => {
-    const node = place.start('node', SCRIPT, '--id', id, '--listen', listen, '--workers=1', ...how);
-    started.push(node);
-    await node.waitForOutput('stdout', `ready      node ${id} of cluster ganglion at ${listen}\n`);
-    return node;
-  };
+  const [first, second, third] = await freeAddresses(3);
   const a = await start('a', first, '--found');
   await a.waitForOutput('stdout', 'in the book: a\n');
   mkdirSync(place.path('settings'));
@@ -49,7 +61,7 @@ test('APP_NODE_ENDED: three commands make a cluster; one leaves, one is frozen o
   expect(await a.ended).toMatchObject({ status: 0 });
 });
 
-test('what is wrong with a line is one sentence', { tags: 'long' }, async () => {
+test('what is wrong with a line is one sentence', LONG, async () => {
   place = makeFolder();
   const [port] = await freePorts(1);
   const listen = `tcp://127.0.0.1:${port}`;
@@ -68,4 +80,43 @@ test('what is wrong with a line is one sentence', { tags: 'long' }, async () => 
     expect(stderr).toContain(sentence);
     expect(stderr.trimEnd().split('\n')).toHaveLength(1);
   }
+});
+
+test('a node with another secret is told so while it tries, and is counted', LONG, async () => {
+  place = makeFolder();
+  const [first, second] = await freeAddresses(2);
+  for (const name of ['right', 'wrong']) writeFileSync(place.path(name), name.repeat(8));
+  const a = await start('a', first, '--found', '--secret-file=right');
+  const b = launch('b', second, '--join', first, '--secret-file=wrong');
+  await b.waitForOutput('stdout', 'no member of the cluster ganglion has answered within 3000 ms');
+  await b.waitForOutput('stdout', 'do both ends have the same secret');
+  await a.waitForOutput('stdout', 'refused    a connection was closed: credential (');
+  for (const { child, ended } of [a, b]) {
+    child.kill('SIGKILL');
+    expect((await ended).stdout).not.toMatch(/is alive|rightright|wrongwrong/);
+  }
+});
+
+test('other nodes reach a node at its --public address', LONG, async () => {
+  place = makeFolder();
+  const [first, second] = await freeAddresses(2);
+  await (await start('a', first, '--found')).waitForOutput('stdout', 'in the book: a\n');
+  let passed = '';
+  const mapping = await faultyLink(second, (text) => void (passed += text));
+  onTestFinished(mapping.stop);
+  const b = await start('b', second, '--join', first, '--public', mapping.url);
+  await b.waitForOutput('stdout', 'in the book: a, b\n');
+  for (const service of ['cluster', 'actors']) expect(passed).toContain(service);
+});
+
+test('ACTORS-T1: a busy main thread and a computing worker delay no heartbeat', LONG, async () => {
+  place = makeFolder();
+  const [first, second] = await freeAddresses(2);
+  const a = await start('a', first, '--found');
+  const b = launch('b', second, inRoot('tools', 'e2e', 'busy-node.mjs'), '--join', first);
+  await b.waitForOutput('stdout', 'both are done\n');
+  b.child.kill('SIGINT');
+  await a.waitForOutput('stdout', 'b is gone\n');
+  a.child.kill('SIGKILL');
+  expect((await a.ended).stdout.match(/b is \w+/g)).toEqual(['b is alive', 'b is gone']);
 });

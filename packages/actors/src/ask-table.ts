@@ -65,6 +65,8 @@ export const ASK_TIMEOUT_MAX_MS: number = 24 * 3_600_000;
 
 /** The pending asks of a thread. */
 export class AskTable<Q> {
+  /** Of the ask that was entered last. */
+  lastDeadlineMs = 0;
   private readonly clock: Clock;
   private readonly timers: Timers;
   private readonly questions: Questions<Q>;
@@ -120,6 +122,7 @@ export class AskTable<Q> {
     place.resolve = resolve;
     place.reject = reject;
     place.deadlineMs = deadlineMs;
+    this.lastDeadlineMs = deadlineMs;
     this.append(place, timeoutMs);
     if (deadlineMs < this.timerDueMs) this.arm(deadlineMs - timeoutMs);
     return place.ticket;

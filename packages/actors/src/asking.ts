@@ -6,6 +6,15 @@ import type { ActorThread } from './thread.js';
 
 const SLOT_WORDS = MessageSlot.size / 4;
 const ASK_THREAD = MessageSlot.plain.askThread;
+const INLINE_WORD = MessageSlot.offset.inline / 4;
+
+/**
+ * Index among the doubles of an ask's deadline, in ms of the monotonic clock: until there is a
+ * reply, it is the payload of the slot that is reserved for one.
+ */
+export function deadlineAt(slotBase: number, replySlot: number): number {
+  return (slotBase + replySlot * SLOT_WORDS + INLINE_WORD) >> 1;
+}
 
 /** Asks the actor `low`, `high`. Rejects with what a tell would throw; nothing is kept then. */
 export type Asking = (
@@ -17,7 +26,7 @@ export type Asking = (
 ) => Promise<unknown>;
 
 /** One thread's. A closure, so that the memory is a constant of its code. */
-export function createAsking({ words, mail, asks, askTimeoutMs }: ActorThread): Asking {
+export function createAsking({ words, doubles, mail, asks, askTimeoutMs }: ActorThread): Asking {
   const lastTicket = mail.threadBlock + ThreadBlock.word.lastTicket;
   return (low, high, message, payload, options) => new Promise((resolve, reject) => {
     const timeoutMs = (options as AskOptions | undefined)?.timeoutMs ?? askTimeoutMs;
@@ -27,6 +36,7 @@ export function createAsking({ words, mail, asks, askTimeoutMs }: ActorThread): 
     try {
       replySlot = mail.reserve(low);
       words[mail.slotBase + replySlot * SLOT_WORDS + ASK_THREAD] = 0;
+      doubles[deadlineAt(mail.slotBase, replySlot)] = asks.lastDeadlineMs;
       message.request(low, high, payload, ticket, replySlot);
     } catch (error) {
       asks.withdraw(ticket);

@@ -170,6 +170,9 @@ export function describeEvent(event: SystemEvent): string | undefined {
       return `worker ${event.worker} is not bound to CPU ${event.cpu}: ${event.text}`;
     case 'node':
       return event.state === 'alive' ? undefined : `node ${event.node} is ${event.state}`;
+    case 'refused':
+      return `a connection was closed: ${event.reason} (${event.connections} so far)`;
+    case 'joining':
     case 'ended':
       return event.text;
     case 'nodeRefused':

@@ -49,6 +49,7 @@ const FAILURES: readonly ActorsErrorCode[] = [
   'ACTORS_UNREACHABLE',
   'ACTORS_VALUE_INVALID',
   'ACTORS_NOT_SUPPORTED',
+  'ACTORS_ASK_TIMEOUT',
 ];
 
 /**

@@ -70,12 +70,21 @@ export interface ClusterSeat {
   send(to: string, frame: Uint8Array, attachment?: Uint8Array): void;
   /** Bytes that `send` took and the node has not acknowledged. */
   bufferedBytes(to: string): number;
+  /** A node has sent a malformed frame: its connection is closed, and counted. SEAT-1 holds. */
+  refuse(from: string): void;
   /** Resolves when this node holds a lease that the cluster has once (CLUSTER-C6). */
   lease(name: string): Promise<Lease>;
   /** Leaves the cluster for good. Rejects, and nothing has changed, if nobody can decide that. */
   leave(): Promise<void>;
   close(): Promise<void>;
 }
+
+/** What people are told by a seat. */
+export type SeatEvent =
+  /** This node is no member yet, and goes on trying: why it takes long. */
+  | { readonly kind: 'joining'; readonly text: string }
+  /** Connections that were closed for a reason since the start; at most once a second for each. */
+  | { readonly kind: 'refused'; readonly reason: string; readonly connections: number };
 
 /** What a system gives to its seat. */
 export interface SeatComponents {
@@ -84,6 +93,8 @@ export interface SeatComponents {
   readonly random: Random;
   /** The system's option `clusterData`. */
   readonly data: unknown;
+  /** Tells the system's `onEvent`, also before the system has started. */
+  readonly emit: (event: SeatEvent) => void;
 }
 
 /** Takes a place in a cluster. Runs on the control thread, where no code of handlers does. */

@@ -4,7 +4,7 @@ import type {
   AnyBehaviour, ExitReason, ExitRequest, SingletonArguments, SpawnArguments,
 } from './behaviour.js';
 import type { BufferAllocator } from './buffers.js';
-import type { Neighbour } from './cluster.js';
+import type { Neighbour, SeatEvent } from './cluster.js';
 import type { ActorInfo, DeadLetterCause, SystemStats } from './inspection.js';
 import type { ClusterNameRegistry, NameRegistry } from './names.js';
 import type { ActorRef } from './ref.js';
@@ -14,6 +14,7 @@ import type { SingletonTree, SupervisionTree } from './tree.js';
 
 /** What people are told about a running system. */
 export type SystemEvent =
+  | SeatEvent
   | {
       readonly kind: 'exit';
       readonly actor: string;

@@ -27,6 +27,7 @@ async function takePlace(): Promise<ControlParts['place']> {
   const { create } = await clusters.import(named);
   const seat = await create({
     clock, timers, random: random.fork('cluster'), data: data.clusterData,
+    emit: (event) => post({ kind: 'event', event }),
   });
   return { seat, root: seat.root ?? new URL('.', named.module).href };
 }

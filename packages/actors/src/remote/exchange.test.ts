@@ -111,7 +111,7 @@ test('what finds no room in the heap takes no slot while it waits', async () => 
   const blocks = fillHeap(system);
   const before = systemStats(system.main).slots.used;
   const payload = msgpackCodec().encode('x'.repeat(5_000));
-  link.receive(FrameKind.ask, { ...own, number: 1, detail: 5, payload });
+  link.receive(FrameKind.ask, { ...own, number: 1, detail: 5, fromLow: 5_000, payload });
   await system.settle();
   expect(systemStats(system.main).slots.used).toBe(before);
   for (const block of blocks) heap.free(block);

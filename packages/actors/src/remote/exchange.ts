@@ -7,11 +7,11 @@
  *   other mail waiting. Only when it is gone have its actors ended, with the reason `nodeLost`.
  * EXCHANGE-2 (CLUSTER-C8): what comes back from a link is undone: an ask fails, an actor that was
  *   to be started or found is missing, a message is a dead letter.
+ * EXCHANGE-3: a malformed frame closes its connection. The frames around it count.
  */
 import { indexOfId } from '../actor-id.js';
 import type { Neighbour } from '../contract/cluster.js';
 import { settleDoubt } from '../doubt.js';
-import { textOf } from '../errors.js';
 import { ActorBlock } from '../layouts.js';
 import { EXITS, Signal } from '../phases.js';
 import type { Doubt, ReplyInDoubt } from '../protocol.js';
@@ -184,8 +184,7 @@ export class Exchange {
   lookAfter(doubt: Doubt): void {
     this.step();
     // An ask that was sent on is in its mailbox no more, and not lost.
-    const standIn = this.#standIns.at(doubt.actor);
-    const isSent = standIn !== undefined && this.#outgoing.isAsked(standIn, doubt.slot);
+    const isSent = this.#outgoing.asks.has(doubt.slot);
     settleDoubt(this.#thread, isSent ? { ...doubt, slot: 0 } : doubt);
     this.#look(doubt.actor);
   }
@@ -199,6 +198,7 @@ export class Exchange {
     this.#looks.close();
     await this.clusterActors.close();
     await this.#parts.seat.close();
+    this.#outgoing.asks.close();
   }
 
   #changed(neighbour: Neighbour): void {
@@ -212,7 +212,7 @@ export class Exchange {
       this.#request(standIn, request);
     }
     this.#parts.meet({ id, number: peer.number, state });
-    if (state !== 'alive') this.#outgoing.failAsked(peer);
+    if (state !== 'alive') this.#outgoing.asks.failAll(peer);
     this.clusterActors.changed(peer);
     if (state === 'gone') this.#forget(peer);
     this.#looks.request();
@@ -299,7 +299,8 @@ export class Exchange {
   #receive(from: string, parcel: Parcel): void {
     const peer = this.#peers.get(from);
     this.#thread.mail.notices.wakeOnce(() => {
-      if (peer !== undefined) this.#each(parcel, from, (frame) => this.#handle(peer, frame));
+      if (peer !== undefined && !this.#each(parcel, from, (frame) => this.#handle(peer, frame)))
+        this.#parts.seat.refuse(from);
     });
     this.#attachments.free(parcel.attachment);
     this.#peers.flush();
@@ -307,10 +308,8 @@ export class Exchange {
     if (this.isBusy || this.#waits) this.#looks.request();
   }
 
-  #each(parcel: Parcel, node: string, handle: (frame: FrameReader) => void): void {
-    unpack(parcel, handle, (error) => {
-      this.#parts.emit({ kind: 'nodeRefused', node, text: textOf(error) });
-    });
+  #each(parcel: Parcel, node: string, handle: (frame: FrameReader) => void): boolean {
+    return unpack(parcel, handle, (text) => this.#parts.emit({ kind: 'nodeRefused', node, text }));
   }
 
   #handle(peer: Peer, frame: FrameReader): void {
@@ -388,7 +387,7 @@ export class Exchange {
     if (peer === undefined) return;
     peer.forgetTold();
     if (frame.kind === FrameKind.tell) this.#letters.returned(peer, frame, cause);
-    if (frame.kind === FrameKind.ask) this.#outgoing.askReturned(peer, frame.number);
+    if (frame.kind === FrameKind.ask) this.#outgoing.asks.returned(peer, frame.number);
     if (isRequest(frame)) {
       const standIn = this.#requests.take(peer, frame.number);
       const text = `node ${to} is out of reach`;

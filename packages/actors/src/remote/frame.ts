@@ -13,7 +13,7 @@ export const FrameKind = Object.freeze({
    * `number`, 1 + its behaviour, the sender is named, who takes letters back.
    */
   tell: 2,
-  /** The same with an answer, which names `number`. */
+  /** The same with an answer, which names `number`; `fromLow` is the time that remains, in ms. */
   ask: 3,
   /** Answers the ask `number`; `detail` is the reply's word in a slot. */
   reply: 4,
@@ -77,6 +77,11 @@ export interface Frame {
   readonly fromHigh: number;
   readonly payload: Uint8Array;
   readonly rest: Uint8Array;
+}
+
+/** True for the kinds that a reader gives; `repeat` is the last, and none of them. */
+export function isKnown({ kind }: Frame): boolean {
+  return kind > 0 && kind < FrameKind.repeat;
 }
 
 /** True if a frame asks for an actor. */

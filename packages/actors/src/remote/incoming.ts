@@ -5,7 +5,10 @@
  *   full mailbox refuses waits here; from so much on as PAUSE says the node keeps the rest.
  * INCOMING-2: every ask is answered: by its actor, or here if there is no such actor or message, or
  *   its payload or its answer cannot cross.
+ * INCOMING-3 (CLUSTER-C8): the time that remains to an ask runs from its arrival. One whose time is
+ *   over while it waits here is not delivered; one that a stand-in passes on takes the rest along.
  */
+import { deadlineAt } from '../asking.js';
 import { ActorsError, textOf } from '../errors.js';
 import type { ActorsErrorCode } from '../errors.js';
 import type { MessageShape, ResultShape } from '../behaviour-shape.js';
@@ -42,7 +45,7 @@ interface Queue {
   readonly peer: Peer;
   readonly own: IdWords;
   /** Each at the first frame that waits. */
-  readonly runs: FrameReader[];
+  readonly runs: { readonly reader: FrameReader; readonly arrivedMs: number }[];
   frames: number;
   bytes: number;
   isPaused: boolean;
@@ -67,6 +70,8 @@ export class IncomingMail {
   readonly #queues = new Map<string, Queue>();
   readonly #questions = new Map<number, Question>();
   #ticket = 0;
+  /** Of the ask in hand. */
+  #deadlineMs = 0;
 
   constructor({ thread, border, shapes, attachments, cargo }: MailParts) {
     this.#thread = thread;
@@ -100,12 +105,12 @@ export class IncomingMail {
     }
     let queue = this.#queues.size === 0 ? undefined : this.#queues.get(queueKey(peer, own));
     if (queue === undefined) {
-      if (this.#put(peer, own, frame)) return;
+      if (this.#put(peer, own, frame, undefined)) return;
       queue = { peer, own, runs: [], frames: 0, bytes: 0, isPaused: false };
       this.#queues.set(queueKey(peer, own), queue);
     }
     const { reader, frames } = frame.takeRun((attachment) => this.#attachments.hold(attachment));
-    queue.runs.push(reader);
+    queue.runs.push({ reader, arrivedMs: this.#thread.clock.monotonicMs() });
     queue.frames += frames;
     queue.bytes += reader.bytes;
     if (queue.isPaused || isBelow(queue, PAUSE)) return;
@@ -133,10 +138,11 @@ export class IncomingMail {
 
   #advance(queue: Queue): void {
     const { peer, own, runs } = queue;
-    for (let run = runs[0]; run !== undefined; run = runs[0]) {
+    for (let first = runs[0]; first !== undefined; first = runs[0]) {
+      const { reader: run, arrivedMs } = first;
       do {
         const { count } = run;
-        if (!this.#put(peer, own, run)) return;
+        if (!this.#put(peer, own, run, arrivedMs)) return;
         queue.frames -= 1 + run.count - count;
       } while (run.next());
       runs.shift();
@@ -163,7 +169,7 @@ export class IncomingMail {
     for (const [key, queue] of this.#queues) {
       if (queue.peer !== peer) continue;
       this.#queues.delete(key);
-      for (const { attachment } of queue.runs) this.#attachments.release(attachment);
+      for (const { reader } of queue.runs) this.#attachments.release(reader.attachment);
     }
     for (const [ticket, question] of this.#questions)
       if (question.peer === peer) this.#questions.delete(ticket);
@@ -183,8 +189,17 @@ export class IncomingMail {
     }
   }
 
-  /** False if there is no room for it now. Else repeats may have gone with it. */
-  #put(peer: Peer, own: IdWords, frame: FrameReader): boolean {
+  /**
+   * False if there is no room for it now. Else repeats may have gone with it.
+   * @param arrivedMs of one that has waited
+   */
+  #put(peer: Peer, own: IdWords, frame: FrameReader, arrivedMs: number | undefined): boolean {
+    if (frame.kind === FrameKind.ask) {
+      const nowMs = this.#thread.clock.monotonicMs();
+      this.#deadlineMs = (arrivedMs ?? nowMs) + frame.fromLow;
+      if (nowMs > this.#deadlineMs)
+        return this.#refuse(peer, frame, 'ACTORS_ASK_TIMEOUT', 'had no room in time');
+    }
     const behaviour = this.#thread.behaviourOf(own.low, own.high);
     if (behaviour < 0) return this.#refuse(peer, frame, 'ACTORS_EXITED', 'has ended');
     const message = this.#shapes.of(behaviour)?.messages[frame.detail & MESSAGE_MASK];
@@ -273,7 +288,8 @@ export class IncomingMail {
 
   /** Makes the message at word `at` an ask of this thread. */
   #enterAsk(at: number, reserved: number): void {
-    const { words, index } = this.#thread;
+    const { words, doubles, mail, index } = this.#thread;
+    doubles[deadlineAt(mail.slotBase, reserved)] = this.#deadlineMs;
     this.#ticket = (this.#ticket + 1) | 0;
     words[this.#thread.payloadWord(reserved) - INLINE_WORD + ASK_THREAD] = 0;
     words[at + ASK_THREAD] = index;

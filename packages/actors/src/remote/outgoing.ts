@@ -4,10 +4,7 @@
  *
  * OUTGOING-1: a stand-in's mail leaves in its order. While its actor is not known, has no room, or
  *   too much waits for its node, it stays in the mailbox, whose bound is the sender's.
- * OUTGOING-2: the request of an ask keeps its slot here until its answer has come, or its node is
- *   silent or gone. An actor that ends answers what it was asked. No two asks have one number: an
- *   answer may come when its ask has failed and the slot is another's.
- * OUTGOING-3: what cannot be sent, and an answer that cannot be taken, fail that message alone.
+ * OUTGOING-2: what cannot be sent, and an answer that cannot be taken, fail that message alone.
  */
 import type { MessageShape } from '../behaviour-shape.js';
 import { textOf } from '../errors.js';
@@ -27,6 +24,7 @@ import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Letters } from './letters.js';
 import type { Peer, StandIn } from './peer.js';
+import { RemoteAsks } from './remote-asks.js';
 import type { Shapes } from './shapes.js';
 import type { StandIns } from './stand-ins.js';
 
@@ -45,6 +43,7 @@ const STEP_BATCHES = 16;
 
 /** See the file's header. */
 export class OutgoingMail {
+  readonly asks: RemoteAsks;
   readonly #thread: ActorThread;
   readonly #border: Border;
   readonly #shapes: Shapes;
@@ -53,11 +52,11 @@ export class OutgoingMail {
   readonly #cargo: Cargo;
   /** Stand-ins whose mail waits (OUTGOING-1). */
   readonly #held = new Set<StandIn>();
-  #lastAsk = 0;
   /** Messages that the present batch may still have, with the one in hand. */
   #left = 0;
 
   constructor({ thread, border, shapes, attachments, cargo }: MailParts, letters: Letters) {
+    this.asks = new RemoteAsks(thread);
     this.#thread = thread;
     this.#border = border;
     this.#shapes = shapes;
@@ -178,19 +177,16 @@ export class OutgoingMail {
     const at = thread.payloadWord(slot) - INLINE_WORD;
     const header = thread.words[at + MESSAGE];
     const isAsk = thread.words[at + ASK_THREAD] !== 0;
-    if (isAsk && peer.state === 'suspect') {
-      this.#refuse(slot, peer);
-      return;
-    }
+    const leftMs = isAsk ? this.asks.admit(peer, slot) : 0;
+    if (isAsk && leftMs === 0) return;
     const carried = message.isValue ? valueOf(header) : message;
     const { payload, rest, attachment } = this.#cargo.leave(peer, carried, slot);
     const detail = header & (MESSAGE_MASK | HOLDS_REFS);
     // Named one by one: spreading them took a quarter of this thread's time.
     const { low, high } = actor;
     if (isAsk) {
-      this.#lastAsk = (this.#lastAsk + 1) | 0;
-      peer.asked.set(this.#lastAsk, { standIn, slot });
-      const asked = { low, high, number: this.#lastAsk, detail, payload, rest };
+      const number = this.asks.enter(standIn, slot);
+      const asked = { low, high, number, detail, fromLow: leftMs, payload, rest };
       peer.send(FrameKind.ask, asked, attachment);
       return;
     }
@@ -200,18 +196,11 @@ export class OutgoingMail {
     thread.finish(slot);
   }
 
-  /** True of the request of an ask that was sent on and is not answered. */
-  isAsked({ peer }: StandIn, slot: number): boolean {
-    for (const asked of peer.asked.values()) if (asked.slot === slot) return true;
-    return false;
-  }
-
   /** An ask was answered. */
   answered(peer: Peer, { number, detail, payload, rest }: Frame): void {
     const thread = this.#thread;
-    const asked = peer.asked.get(number);
+    const asked = this.asks.take(peer, number);
     if (asked === undefined) return;
-    peer.asked.delete(number);
     const { slot, standIn } = asked;
     const at = thread.payloadWord(slot) - INLINE_WORD;
     const index = thread.words[at + MESSAGE] & MESSAGE_MASK;
@@ -229,25 +218,6 @@ export class OutgoingMail {
       return;
     }
     thread.finish(slot);
-  }
-
-  /** Fails the asks that a node has not answered. */
-  failAsked(peer: Peer): void {
-    for (const { slot } of peer.asked.values()) this.#refuse(slot, peer);
-    peer.asked.clear();
-  }
-
-  /** Fails an ask that did not reach its node, or may not have. */
-  askReturned(peer: Peer, number: number): void {
-    const asked = peer.asked.get(number);
-    if (asked === undefined) return;
-    peer.asked.delete(number);
-    this.#refuse(asked.slot, peer);
-  }
-
-  #refuse(slot: number, { id, state }: Peer): void {
-    const text = `is out of reach on node ${id}, which is ${state}`;
-    refuseRequest(this.#thread, slot, 'ACTORS_UNREACHABLE', text, 'inHand');
   }
 }
 

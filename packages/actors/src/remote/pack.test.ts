@@ -130,5 +130,5 @@ test.each([
   const frames = (repeats(2)[0] as Uint8Array).slice(0, length).fill(kind, 0, 1);
   const seen: unknown[] = [];
   unpack({ frames }, (frame) => seen.push(frame.kind), (error) => seen.push(error));
-  expect(seen).toEqual([kind, new RangeError(message)]);
+  expect(seen).toEqual([kind, message]);
 });

@@ -6,9 +6,10 @@
  *   so the frames for a node keep their order.
  */
 import { bytePool } from '@ganglion/runtime';
+import { ActorsError, textOf } from '../errors.js';
 import {
-  encodeFrame, frameBytes, FrameReader, HEAD_BYTES, REPEAT_HEAD_BYTES, writeFrame, writePlainTell,
-  writeRepeat,
+  encodeFrame, frameBytes, FrameReader, HEAD_BYTES, isKnown, REPEAT_HEAD_BYTES, writeFrame,
+  writePlainTell, writeRepeat,
 } from './frame.js';
 import type { Frame, PlainTell } from './frame.js';
 
@@ -94,19 +95,26 @@ export class Pack {
   }
 }
 
-/** Handles the frames of a parcel; what is wrong with one is no harm to the others. */
+/**
+ * Handles the frames of a parcel; what is wrong with one is no harm to the others.
+ * @returns false if one was malformed; an ActorsError is this node's own want of room
+ */
 export function unpack(
   { frames, attachment }: Parcel,
   handle: (frame: FrameReader) => void,
-  failed: (error: unknown) => void,
-): void {
+  failed: (text: string) => void,
+): boolean {
   const frame = new FrameReader(frames, attachment);
+  let isSound = true;
   while (frame.next()) {
     try {
+      if (!isKnown(frame)) throw new RangeError(`no frame with a head has the kind ${frame.kind}`);
       handle(frame);
     } catch (error) {
-      failed(error);
+      isSound &&= error instanceof ActorsError;
+      failed(textOf(error));
     }
   }
-  if (frame.bytesLeft > 0) failed(new RangeError(`${frame.bytesLeft} bytes are no whole frame`));
+  if (frame.bytesLeft > 0) failed(`${frame.bytesLeft} bytes are no whole frame`);
+  return isSound && frame.bytesLeft === 0;
 }

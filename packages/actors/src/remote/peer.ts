@@ -24,12 +24,6 @@ export interface StandIn extends IdWords {
   exits: number;
 }
 
-/** The request of an ask that another node has not answered. */
-export interface Asked {
-  readonly standIn: StandIn;
-  readonly slot: number;
-}
-
 /** How frames get to a node. */
 export interface PeerParts {
   readonly seat: Pick<ClusterSeat, 'send' | 'bufferedBytes'>;
@@ -55,8 +49,6 @@ export class Peer implements PackTarget {
   readonly standIns = new Map<number, readonly StandIn[]>();
   /** The last ENDED_MAX stand-ins that ended, by `idKey` of their actors. */
   readonly ended = new Map<number, StandIn>();
-  /** By the numbers that it answers to. */
-  readonly asked = new Map<number, Asked>();
   /** Watches actors of this node on its behalf (watches.ts); made at the first. */
   deputy: IdWords | undefined;
   readonly #seat: PeerParts['seat'];

@@ -1,9 +1,11 @@
 /** A node of `joinCluster` as the seat of an actor system. */
 import { links } from '@ganglion/distribution';
 import type { Cluster, ClusterEvent, Lease, Links } from '@ganglion/distribution';
+import type { Timer } from '@ganglion/runtime/contract';
 import type {
   ClusterSeat, Neighbour, SeatComponents, SeatHandler,
 } from '../contract/cluster.js';
+import { refusalsOf, reportRefusals } from './refusal-reports.js';
 
 const SERVICE = 'actors';
 
@@ -14,6 +16,7 @@ class MemberSeat implements ClusterSeat {
   readonly #cluster: Cluster;
   #handler: SeatHandler | undefined;
   #links: Links | undefined;
+  #reports: Timer | undefined;
   #ignore: () => void = () => undefined;
 
   constructor(cluster: Cluster, root: string | undefined) {
@@ -23,11 +26,11 @@ class MemberSeat implements ClusterSeat {
     this.#cluster = cluster;
   }
 
-  async open({ clock, timers, random }: SeatComponents): Promise<this> {
+  async open({ clock, timers, random, emit }: SeatComponents): Promise<this> {
     const { port, node, start } = this.#cluster;
     const addresses = (): ReadonlyMap<string, string> =>
       new Map(this.#cluster.nodes().map(({ id, address }) => [id, address]));
-    this.#links = await links({
+    const opened = await links({
       id: node,
       boot: start,
       address: port.address,
@@ -46,6 +49,9 @@ class MemberSeat implements ClusterSeat {
         free: (attachment) => this.#handler?.attachments.free(attachment),
       },
     });
+    this.#links = opened;
+    this.#reports = reportRefusals(timers, () => refusalsOf(port, opened), (reason, connections) =>
+      emit({ kind: 'refused', reason, connections }));
     return this;
   }
 
@@ -67,6 +73,10 @@ class MemberSeat implements ClusterSeat {
     return this.#links?.bufferedBytes(to) ?? 0;
   }
 
+  refuse(from: string): void {
+    this.#links?.refuse(from);
+  }
+
   lease(name: string): Promise<Lease> {
     return this.#cluster.consensus.lease(`${SERVICE}/${name}`);
   }
@@ -77,6 +87,7 @@ class MemberSeat implements ClusterSeat {
 
   async close(): Promise<void> {
     this.#ignore();
+    this.#reports?.cancel();
     await this.#links?.stop();
     await this.#cluster.stop();
   }

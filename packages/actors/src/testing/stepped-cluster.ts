@@ -77,6 +77,10 @@ class SteppedSeat implements ClusterSeat, Claimant {
       bytes + frame.length + (attachment?.length ?? 0), 0);
   }
 
+  refuse(from: string): void {
+    throw new RangeError(`${from} has sent a malformed frame to ${this.id}`);
+  }
+
   lease(name: string): Promise<Lease> {
     return this.#leases.take(name, this);
   }

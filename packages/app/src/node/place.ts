@@ -9,7 +9,7 @@ import { transportOf } from './transport.js';
 
 /** Imported by name; its data is a `NodePlace`. */
 export const place: ActorCluster = cluster(import.meta.url, 'place', async (components) => {
-  const { clock, timers, random, data } = components;
+  const { clock, timers, random, data, emit } = components;
   const node = data as NodePlace;
   const member = await joinCluster({
     id: node.id,
@@ -19,6 +19,7 @@ export const place: ActorCluster = cluster(import.meta.url, 'place', async (comp
     transport: await transportOf(node),
     discovery: seeds(node.seeds),
     bootstrap: node.bootstrap,
+    onWaiting: (text) => emit({ kind: 'joining', text }),
     storage: nodeStorage({ root: node.folder }),
     probe: await nodeLoadProbe({ clock }),
     clock,

@@ -24,6 +24,7 @@ export interface EntranceParts {
   /** Until when it may take, and how long that was, for messages to people. */
   readonly endMs: number;
   readonly joinMs: number;
+  readonly onWaiting: (reason: string) => void;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -32,6 +33,8 @@ export interface EntranceParts {
 
 /** From question to question. */
 export const ASK_MS = 250;
+/** Nodes that are started together have met by then. */
+const PATIENCE_MS = 3_000;
 
 /** See the file's header. */
 export class Entrance {
@@ -56,8 +59,14 @@ export class Entrance {
 
   /** Resolves when the disk has the cluster's id, with its registry if another node gave it. */
   async pass(): Promise<RegistrySnapshot | undefined> {
-    const { disk, clock, timers, endMs, seedList, random } = this.#parts;
+    const { disk, clock, timers, endMs, joinMs, seedList, random, onWaiting } = this.#parts;
+    const startMs = clock.monotonicMs();
+    let patienceMs = PATIENCE_MS;
     while (clock.monotonicMs() < endMs) {
+      if (clock.monotonicMs() - startMs >= patienceMs) {
+        onWaiting(this.#unreachable(patienceMs).message);
+        patienceMs *= 2;
+      }
       await seedList.refresh();
       this.#ask();
       if (await this.#mayFound()) {
@@ -74,7 +83,7 @@ export class Entrance {
       await disk.write({ clusterId: cluster, joinedIndex: snapshot.index, joinedEntry: entry });
       return snapshot;
     }
-    throw this.#unreachable();
+    throw this.#unreachable(joinMs);
   }
 
   receive(message: ClusterMessage): void {
@@ -146,12 +155,12 @@ export class Entrance {
     return isAnswered && this.#joined === undefined && this.#seekers.followers >= founders;
   }
 
-  #unreachable(): DistributionError {
-    const { disk, joinMs, founders, seedList } = this.#parts;
+  #unreachable(waitedMs: number): DistributionError {
+    const { disk, founders, seedList } = this.#parts;
     const { cluster, follows } = disk.record;
     if (this.#isWaiting) {
       return new DistributionError('DISTRIBUTION_NO_QUORUM',
-        `the cluster ${cluster} had no leader for ${joinMs} ms who could let this node join`);
+        `the cluster ${cluster} had no leader for ${waitedMs} ms who could let this node join`);
     }
     const met = this.#seekers.list.length;
     const isExpecting = founders !== Infinity && founders > 1 && follows === '';
@@ -159,6 +168,6 @@ export class Entrance {
       ? `${met} of the ${founders} nodes that are to found the cluster ${cluster} have met`
       : `no member of the cluster ${cluster} has answered`;
     return new DistributionError('DISTRIBUTION_CLUSTER_UNREACHABLE',
-      `${what} within ${joinMs} ms; asked: ${seedList.account}${this.#failure}`);
+      `${what} within ${waitedMs} ms; asked: ${seedList.account}${this.#failure}`);
   }
 }

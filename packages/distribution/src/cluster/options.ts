@@ -82,6 +82,12 @@ export interface ClusterOptions {
    */
   readonly joinMs?: number;
   /**
+   * Told why a new node is no member yet, in one sentence: after 3 s, and then after twice as long
+   * each time, until `joinMs`.
+   * @default nobody is
+   */
+  readonly onWaiting?: (reason: string) => void;
+  /**
    * Without a leader for so long, what needs a decision is rejected (CLUSTER-C5).
    * @default 10000
    */
@@ -118,7 +124,7 @@ export interface ClusterOptions {
 
 type Optional =
   'discovery' | 'bootstrap' | 'gpus' | 'timings' | 'loadMs' | 'joinMs' | 'quorumMs' | 'unmetMs' |
-  'votersMax' | 'compaction' | 'witness';
+  'votersMax' | 'compaction' | 'witness' | 'onWaiting';
 
 export const clusterDefaults: Readonly<Required<Pick<ClusterOptions, Optional>>> = Object.freeze({
   discovery: seeds([]),
@@ -127,6 +133,7 @@ export const clusterDefaults: Readonly<Required<Pick<ClusterOptions, Optional>>>
   timings: swimPresets.lan,
   loadMs: 2_000,
   joinMs: 60_000,
+  onWaiting: () => undefined,
   quorumMs: 10_000,
   unmetMs: 60_000,
   votersMax: VOTERS_MAX,

@@ -98,6 +98,13 @@ export class Arrivals {
     };
   }
 
+  /** As `Links.refuse`. */
+  refuse(node: string): void {
+    const connection = this.#senders.get(node)?.connection;
+    if (connection !== undefined && this.#connections.has(connection))
+      this.#refuse(connection, 'malformed');
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();

@@ -511,3 +511,22 @@ describe('CLUSTER-C8: links() close and count a connection', () => {
     expect(a.refusals).toMatchObject({ silence: 1, full: 1 });
   });
 });
+
+it('LINK-1: a frame that is refused closes the connection, and none is lost', async () => {
+  const { start, pass, told } = linkScene();
+  const a = await start('a');
+  let greetings = 0;
+  const b: Links = await start('b', {
+    admits: () => ++greetings > 0,
+    receive: (from, frame) => {
+      told.push(textOf(frame));
+      if (textOf(frame) === 'bad') b.refuse(from);
+    },
+  });
+  for (const texts of [['one', 'bad', 'bad', 'two'], ['three']]) {
+    for (const text of texts) a.send('b', bytes(text));
+    await pass(500);
+  }
+  expect(told).toEqual(['one', 'bad', 'bad', 'two', 'three']);
+  expect([b.refusals.malformed, greetings, a.bufferedBytes('b')]).toEqual([1, 2, 0]);
+});

@@ -42,6 +42,11 @@ export interface Links {
   bufferedBytes(to: string): number;
   /** Gives a node up: what waits for it comes back. Frames that are sent later begin anew. */
   forget(to: string): void;
+  /**
+   * Closes a node's connection for a frame that `receive` could not read, and counts it as
+   * `malformed`. The frame has arrived, and the session goes on with the next connection.
+   */
+  refuse(from: string): void;
   /** Connections that were closed for what came over them, by reason. */
   readonly refusals: Readonly<Record<LinkRefusal, number>>;
   /** Gives every node up; resolves when all that waited has come back. */
@@ -69,7 +74,7 @@ class NodeLinks implements Links {
   constructor(options: ResolvedLinksOptions) {
     this.#options = options;
     this.#arrivals = new Arrivals(options, {
-      refused: (reason) => this.#refuse(reason),
+      refused: (reason) => this.#count(reason),
       // Its earlier start does not answer any more, and may not have closed its connections.
       met: ({ from, boot }) => {
         if ((this.#links.get(from)?.boot ?? boot) < boot) this.forget(from);
@@ -114,6 +119,10 @@ class NodeLinks implements Links {
     this.#ends.add(end);
   }
 
+  refuse(from: string): void {
+    this.#arrivals.refuse(from);
+  }
+
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
@@ -123,7 +132,7 @@ class NodeLinks implements Links {
     await this.#listener?.close();
   }
 
-  #refuse(reason: LinkRefusal): void {
+  #count(reason: LinkRefusal): void {
     this.refusals[reason] += 1;
   }
 
@@ -135,7 +144,7 @@ class NodeLinks implements Links {
       throw new DistributionError('DISTRIBUTION_LINK_FULL', message);
     }
     const link = new Link(to, this.#options, {
-      malformed: () => this.#refuse('malformed'),
+      malformed: () => this.#count('malformed'),
       receipt: () => this.#arrivals.receiptFor(to),
     });
     this.#links.set(to, link);

@@ -13,7 +13,7 @@
  */
 import { RuntimeError } from '@ganglion/runtime';
 import type {
-  Connection, ConnectionHandler, Listener, Transport,
+  Connection, ConnectionHandler, Listener, Refusals, Transport,
 } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import { requireText } from '../options.js';
@@ -38,6 +38,8 @@ export interface Port {
    * DISTRIBUTION_PROTOCOL_DIFFERS or DISTRIBUTION_ID_TAKEN.
    */
   service(name: string): Transport;
+  /** Connections that the transport has refused. */
+  readonly handshakes: Refusals;
   /** Connections that were closed before a service had them. */
   readonly refusals: Readonly<Record<PortRefusal, number>>;
   /** Accepted connections that ended badly. */
@@ -70,6 +72,10 @@ class NodePort implements Port {
 
   get address(): string {
     return this.#listener?.address ?? this.#options.address;
+  }
+
+  get handshakes(): Refusals {
+    return (this.#listener as Listener).refusals; // nobody has a port that was not opened
   }
 
   async open(): Promise<this> {

@@ -118,7 +118,9 @@ export class ActorProgram implements ClusterProgram {
     const { seat: breakSeat, timers: breakTimers } = this.#breakage;
     const random = parts.random.fork('actors');
     const own = { ...parts, random, timers: breakTimers?.(parts.timers) ?? parts.timers };
-    const seat = await seatIn(cluster, { ...own, timers: parts.timers, data: undefined });
+    const seat = await seatIn(cluster, {
+      ...own, timers: parts.timers, data: undefined, emit: () => undefined,
+    });
     const place = { seat: breakSeat?.(seat) ?? seat, root: ROOT };
     const behaviours = [Talker, Holder];
     const woken = wokenSystem(own, { ...SIZES, behaviours, place, seed: random.u32() });

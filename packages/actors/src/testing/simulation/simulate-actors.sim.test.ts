@@ -18,6 +18,7 @@ function seatLike(seat: ClusterSeat, changes: Partial<ClusterSeat>): ClusterSeat
     neighbours: () => seat.neighbours(),
     send: (...frame) => seat.send(...frame),
     bufferedBytes: (to) => seat.bufferedBytes(to),
+    refuse: (from) => seat.refuse(from),
     lease: (name) => seat.lease(name),
     leave: () => seat.leave(),
     close: () => seat.close(),

@@ -1,0 +1,115 @@
+/**
+ * Asks that were sent to other nodes and are not answered.
+ *
+ * ASKED-1: the request keeps its slot here until its answer has come, its time is over, or its node
+ *   is silent or gone. An actor that ends answers what it was asked.
+ * ASKED-2: no two have one number: an answer may come when its ask has failed and the slot is
+ *   another's.
+ * ASKED-3 (CLUSTER-C8): a time-out travels as the time that remains, since clocks differ. An ask
+ *   without any is not sent.
+ */
+import type { Timer } from '@ganglion/runtime/contract';
+import { deadlineAt } from '../asking.js';
+import type { DeadLetterCause } from '../contract/inspection.js';
+import { MessageSlot } from '../layouts.js';
+import { refuseRequest } from '../reply.js';
+import type { ActorThread } from '../thread.js';
+import type { Peer, StandIn } from './peer.js';
+
+const INLINE_WORD = MessageSlot.offset.inline / 4;
+const REPLY_SLOT = MessageSlot.plain.replySlot;
+/** Askers have their own timers; this one gives slots back. */
+const SWEEP_MS = 1_000;
+
+/** One of them. */
+export interface RemoteAsk {
+  /** Whom it was sent to; the stand-in may follow its actor elsewhere. */
+  readonly peer: Peer;
+  readonly standIn: StandIn;
+  readonly slot: number;
+}
+
+/** See the file's header. */
+export class RemoteAsks {
+  readonly #thread: ActorThread;
+  readonly #byNumber = new Map<number, RemoteAsk>();
+  #last = 0;
+  #timer: Timer | undefined;
+
+  constructor(thread: ActorThread) {
+    this.#thread = thread;
+  }
+
+  /** The whole milliseconds that remain to an ask; 0 if it cannot be sent, and has failed. */
+  admit(peer: Peer, slot: number): number {
+    const leftMs = this.#leftMs(slot);
+    if (leftMs <= 0) this.#expire(slot, 'notDelivered');
+    else if (peer.state === 'suspect') this.#fail(peer, slot);
+    else return Math.ceil(leftMs);
+    return 0;
+  }
+
+  /** @returns the number that its answer will name */
+  enter(standIn: StandIn, slot: number): number {
+    this.#last = (this.#last + 1) | 0;
+    this.#byNumber.set(this.#last, { peer: standIn.peer, standIn, slot });
+    if (this.#timer === undefined) this.#arm();
+    return this.#last;
+  }
+
+  /** The ask that a node answers, unless it is over. Its slot is the caller's. */
+  take(peer: Peer, number: number): RemoteAsk | undefined {
+    const ask = this.#byNumber.get(number);
+    if (ask?.peer !== peer) return undefined;
+    this.#byNumber.delete(number);
+    return ask;
+  }
+
+  /** True of the slot of a request. */
+  has(slot: number): boolean {
+    for (const ask of this.#byNumber.values()) if (ask.slot === slot) return true;
+    return false;
+  }
+
+  /** Fails an ask that did not reach its node, or may not have. */
+  returned(peer: Peer, number: number): void {
+    const ask = this.take(peer, number);
+    if (ask !== undefined) this.#fail(peer, ask.slot);
+  }
+
+  /** Fails the asks that a node has not answered. */
+  failAll(peer: Peer): void {
+    for (const number of this.#byNumber.keys()) this.returned(peer, number);
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+  }
+
+  #arm(): void {
+    this.#timer = this.#thread.timers.after(SWEEP_MS, () => {
+      this.#timer = undefined;
+      for (const [number, { slot }] of this.#byNumber) {
+        if (this.#leftMs(slot) > 0) continue;
+        this.#byNumber.delete(number);
+        this.#expire(slot, 'unknown');
+      }
+      if (this.#byNumber.size > 0) this.#arm();
+    });
+  }
+
+  #leftMs(slot: number): number {
+    const thread = this.#thread;
+    const reply = thread.words[thread.payloadWord(slot) - INLINE_WORD + REPLY_SLOT];
+    return thread.doubles[deadlineAt(thread.mail.slotBase, reply)] - thread.clock.monotonicMs();
+  }
+
+  #expire(slot: number, cause: DeadLetterCause): void {
+    refuseRequest(this.#thread, slot, 'ACTORS_ASK_TIMEOUT', 'did not reply in time', cause);
+  }
+
+  #fail({ id, state }: Peer, slot: number): void {
+    const text = `is out of reach on node ${id}, which is ${state}`;
+    refuseRequest(this.#thread, slot, 'ACTORS_UNREACHABLE', text, 'inHand');
+  }
+}

@@ -21,10 +21,10 @@ export function actor<const F extends Fields, const M extends Messages>(
   name: string,
   definition: SharedDefinition<F, M>,
 ): Behaviour<M, Partial<StateView<F>> | undefined>;
-export function actor<S, A, const M extends Messages>(
+export function actor<S, A, const M extends Messages, V = unknown>(
   module: string,
   name: string,
-  definition: IsolateDefinition<S, A, M>,
+  definition: IsolateDefinition<S, A, M, V>,
 ): Behaviour<M, unknown extends A ? undefined : A>;
 export function actor(
   module: string,
@@ -39,6 +39,8 @@ export function actor(
     mailbox: definition.mailbox ?? 'refuse',
     init: shared ? undefined : (definition.init as BehaviourCode['init']),
     terminate: shared ? undefined : (definition.terminate as BehaviourCode['terminate']),
+    snapshot: shared ? undefined : definition.snapshot,
+    restore: shared ? undefined : (definition.restore as BehaviourCode['restore']),
     down: definition.down as BehaviourCode['down'],
     exited: definition.exited as BehaviourCode['exited'],
     returned: definition.returned as BehaviourCode['returned'],
@@ -53,7 +55,7 @@ const RESERVED: readonly string[] = ['low', 'high', 'constructor', 'then', '__pr
 
 const PARTS: readonly string[] = [
   'state', 'init', 'messages', 'receive', 'terminate', 'down', 'exited', 'returned',
-  'mailbox',
+  'mailbox', 'snapshot', 'restore',
 ];
 
 function checkDefinition(name: string, definition: object): void {
@@ -70,17 +72,20 @@ function checkDefinition(name: string, definition: object): void {
     if (!PARTS.includes(part))
       refuse(`unknown part "${part}"`);
   }
-  for (const part of ['init', 'terminate']) {
+  for (const part of ['init', 'terminate', 'restore']) {
     if (!/Generator/.test(parts[part]?.constructor.name ?? '')) continue;
     throw new ActorsError('ACTORS_NOT_SUPPORTED', `behaviour ${name}: a generator as ${part}`);
   }
-  for (const event of ['down', 'exited', 'returned']) {
+  for (const event of ['down', 'exited', 'returned', 'snapshot']) {
     const handler: unknown = parts[event];
     if (handler !== undefined && typeof handler !== 'function')
       refuse(`${event} is ${typeof handler}, must be a function`);
     if (typeof handler === 'function' && handler.constructor.name !== 'Function')
       refuse(`${event} is asynchronous or a generator, and must be a plain function`);
   }
+  const moves = parts['snapshot'] !== undefined;
+  if (moves !== (typeof parts['restore'] === 'function') || (moves && 'state' in parts))
+    refuse('snapshot and restore go together, and with init');
   if (!OVERFLOWS.includes(parts['mailbox']))
     refuse(`mailbox is ${String(parts['mailbox'])}; it must be 'refuse' or 'dropNewest'`);
   const messages = Object.keys(parts['messages'] ?? {});

@@ -6,7 +6,7 @@
  * OWNED-2: a move takes the block out of one slot before the next names it. A death between the two
  *   loses the block (SUCCESSION-4); none is freed twice.
  * OWNED-3: while a function has its bytes, a buffer is neither moved, shared nor freed.
- * OWNED-4: actors that own buffers never move, so this thread sees the end of each owner.
+ * OWNED-4: no actor moves while it owns buffers, so this thread sees the end of each owner.
  */
 import { BLOCK_BYTES_MAX } from '@ganglion/memory';
 import type { OwnedBuffer } from './contract/buffers.js';
@@ -14,6 +14,7 @@ import { ActorsError } from './errors.js';
 import { isThenable } from './generated/dispatch.js';
 import type { Opener } from './generated/senders.js';
 import { MessageSlot } from './layouts.js';
+import { withBytes } from './scoped-bytes.js';
 import type { ActorThread } from './thread.js';
 import { blockIn, nameBlock, payloadBytes, takeBlock } from './value-message.js';
 
@@ -47,11 +48,7 @@ class BufferHandle implements OwnedBuffer {
   read<T>(use: (bytes: Uint8Array) => T): T {
     const { bytes, heap } = this.#thread;
     const at = heap.byteOffset(this.#block());
-    const result = this.during(() => use(bytes.subarray(at, at + this.sizeBytes)));
-    const isView = ArrayBuffer.isView(result) && result.buffer === bytes.buffer;
-    if (!isView && !isThenable(result)) return result;
-    const text = 'the bytes of a buffer end with the synchronous function that has them';
-    throw new ActorsError('ACTORS_VIEW_EXPIRED', `${text}: slice() makes a copy that lasts`);
+    return this.during(() => withBytes(bytes.subarray(at, at + this.sizeBytes), use));
   }
 
   write(change: (bytes: Uint8Array) => unknown): void {
@@ -175,6 +172,11 @@ export class ThreadBuffers {
   /** The handler of the message in a slot has ended. */
   endOfMessage(slot: number): void {
     if (this.#owned.size !== 0) this.#endAll(-slot, 'has ended with its message');
+  }
+
+  /** True while an actor has some. */
+  isOwner(index: number): boolean {
+    return this.#owned.has(index);
   }
 
   /** An incarnation has ended. */

@@ -89,7 +89,7 @@ export const ActorBlock = struct(128, {
   behaviour: 'u32',
   /** Index in 4-byte words of the state. */
   heapWord: 'u32',
-  /** Block of the shared heap that holds the state, 0 = the actor's own 64 bytes. */
+  /** Block of the shared heap with the state or its snapshot, 0 = the actor's own 64 bytes. */
   heapBlock: 'u32',
   /** Encoded arguments for restarts, or 0. */
   argsBlock: 'u32',

@@ -42,7 +42,7 @@ export function planChild(
   return {
     id,
     ...policyOf(child),
-    subject: planActor(thread, behaviour, args, placed(thread, worker, takeWorker)),
+    subject: planActor(thread, behaviour, args, placementOf(thread, worker, takeWorker)),
   };
 }
 
@@ -54,15 +54,6 @@ export function planActor(
   placement: Placement,
 ): PlannedActor {
   return { kind: 'actor', image: imageOf(thread, behaviour, args), placement };
-}
-
-/** On the worker that is named, or the next in turn. */
-export function placed(
-  thread: ActorThread,
-  worker: number | undefined,
-  takeWorker: () => number,
-): Placement {
-  return placementOf(worker, takeWorker, thread.memory.sizes.workers);
 }
 
 /** @throws ActorsError ACTORS_NOT_SUPPORTED for a child on another node */

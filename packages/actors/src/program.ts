@@ -86,6 +86,11 @@ export function isReply(kind: MessageKind): kind is ReplyKind<Payload, ResultKin
   return (kind as { readonly kind?: unknown }).kind === 'reply';
 }
 
+/** True if its actors can go to another worker. */
+function isMovable({ state, snapshot }: BehaviourCode): boolean {
+  return state !== undefined || snapshot !== undefined;
+}
+
 /** True for an untyped payload or result. */
 export function isValue(kind: Payload | ResultKind): kind is ValueKind<unknown> {
   return (kind as { readonly kind?: unknown }).kind === 'value';
@@ -108,7 +113,7 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
     const layout = isValue(request) ? VALUE_LAYOUT : layoutMessage(owner, request);
     if (isReply(kind)) checkResult(owner, kind.result);
     const senders = isValue(request)
-      ? valueSenders(scope, index, behaviour.code.state === undefined)
+      ? valueSenders(scope, index, !isMovable(behaviour.code))
       : fieldsSenders(scope, { layout, index, owner, isAsked: isReply(kind) });
     const bare = !isValue(request) && Object.keys(request).length === 0;
     const message: CompiledMessage = {
@@ -202,14 +207,14 @@ function fieldsSenders(scope: ProgramScope, message: FieldsMessage): Senders {
   };
 }
 
-/** The senders of an untyped value. @param isIsolate whether the receiver's state is (ACTORS-O7) */
-function valueSenders(scope: ProgramScope, message: number, isIsolate: boolean): Senders {
+/** The senders of an untyped value. @param stays whether the receiver never moves (ACTORS-O7) */
+function valueSenders(scope: ProgramScope, message: number, stays: boolean): Senders {
   const { references } = scope;
-  const open: Opener = isIsolate
+  const open: Opener = stays
     ? (low, high, value) => references.open(low, high, message, value)
     : (low, high, value) => scope.openValue(low, high, message, value);
   const senders = stepwiseSenders(scope, open);
-  if (!isIsolate || references.isChecked) return senders;
+  if (!stays || references.isChecked) return senders;
   return { ...senders, tell: referenceTeller(scope, references, message) };
 }
 

@@ -6,7 +6,7 @@
  * Does not own slots, nor what a value is when it is encoded (value-message.ts).
  *
  * REFERENCE-1: the value is in the table of the thread that opened the slot, from then until the
- *   slot is given back. An isolate-state actor never moves, so that thread also handles the
+ *   slot is given back. Only actors that never move are sent any, so that thread also handles the
  *   message.
  * REFERENCE-2: a place without a value is ABSENT: a message that another thread opened by reference
  *   fails here and never reads another message's value.

@@ -162,8 +162,7 @@ class MainSystem implements ActorSystem {
     const node = options?.node;
     if (node !== undefined)
       return requestActor(this.#thread, behaviour, { node, args: given }).as(behaviour);
-    const { workers } = this.options;
-    const placement = placementOf(options?.worker, () => this.#takeWorker(), workers);
+    const placement = placementOf(this.#thread, options?.worker, () => this.#takeWorker());
     const { low, high } = this.#thread.spawn(behaviour, given, placement);
     return this.#thread.makeRef(low, high) as ActorRef as ActorRef<B>;
   }

@@ -35,6 +35,7 @@ import { References } from './references.js';
 import { idInCluster } from './remote/id.js';
 import type { RefHome } from './ref-object.js';
 import { Relations } from './relations.js';
+import { createThreadScratch } from './scratch.js';
 import type { IdWords } from './spawn.js';
 import { spawnActor } from './spawn.js';
 import type { ThreadParts } from './thread-parts.js';
@@ -79,6 +80,7 @@ export class ActorThread implements ProgramScope, RefHome {
   readonly dropped: DropCounts;
   readonly references: References;
   readonly buffers: ThreadBuffers = new ThreadBuffers(this);
+  readonly scratch = createThreadScratch();
   /** The time of the worker's last look at the clock; 0 = look. */
   coarseMs = 0;
   readonly askTimeoutMs: number;

@@ -1,6 +1,11 @@
 /** Worker indices as users count them, and thread indices as the memory counts them. */
+import type { SpawnOptions } from './contract/behaviour.js';
 import { ActorsError } from './errors.js';
+import { ThreadBlock } from './layouts.js';
 import { FIRST_WORKER_THREAD } from './phases.js';
+import type { ActorThread } from './thread.js';
+
+const { runnable: RUNNABLE, turnSequence: TURN_SEQUENCE } = ThreadBlock.word;
 
 /**
  * The thread of a worker. @throws ActorsError ACTORS_OPTION_INVALID for a worker that the system
@@ -27,11 +32,31 @@ export interface Placement {
  * a worker that the system has not
  */
 export function placementOf(
-  chosen: number | undefined,
+  thread: ActorThread,
+  chosen: SpawnOptions['worker'],
   usual: () => number,
-  workers: number,
 ): Placement {
+  if (chosen === 'leastLoaded') return { thread: leastLoaded(thread), isPinned: false };
+  const { workers } = thread.memory.sizes;
   return { thread: workerThread(chosen ?? usual(), workers), isPinned: chosen !== undefined };
+}
+
+/**
+ * The thread with the fewest actors that run or wait to; of equals one at random, because a burst
+ * of spawns is faster than the workers' counts.
+ */
+function leastLoaded({ words, memory, random }: ActorThread): number {
+  const { word: first, count, elementWords } = memory.region.plan.sections.threads;
+  let [best, least, equals] = [0, Infinity, 0];
+  for (let thread = FIRST_WORKER_THREAD; thread < count; thread++) {
+    const at = first + thread * elementWords;
+    const load = words[at + RUNNABLE] + (words[at + TURN_SEQUENCE] & 1);
+    if (load > least) continue;
+    equals = load < least ? 1 : equals + 1;
+    least = load;
+    if (random.below(equals) === 0) best = thread;
+  }
+  return best;
 }
 
 /** The worker of a thread. */

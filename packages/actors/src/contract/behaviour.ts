@@ -37,8 +37,11 @@ export type ExitRequest = 'normal' | 'shutdown' | 'killed';
 
 /** Where an actor is started. */
 export interface SpawnOptions {
-  /** Index of a worker. @default the spawner's; from the main thread each worker in turn */
-  readonly worker?: number;
+  /**
+   * Index of the worker that it stays on; or it begins on the one with the fewest runnable actors.
+   * @default it begins on the spawner's; from the main thread on each worker in turn
+   */
+  readonly worker?: number | 'leastLoaded';
   /**
    * Id of a node of the cluster. The ref is good at once: mail waits for the start, and if there is
    * no such node or it refuses, the actor has ended. @default this node
@@ -76,6 +79,13 @@ export interface Self<S, M> extends NameRegistry, Relating, SupervisorCaller, Ti
    * worker still runs nothing else meanwhile.
    */
   native<T>(call: () => T): T;
+  /**
+   * Calls a synchronous function with zeros of the worker's stack, aligned to 16 bytes, and returns
+   * its result. Calls that nest have ACTOR_STACK_SIZE together.
+   * @throws ActorsError ACTORS_OPTION_INVALID; ACTORS_VIEW_EXPIRED if the function returns a view
+   *   of the bytes, or a promise
+   */
+  scratch<T>(sizeBytes: number, use: (bytes: Uint8Array) => T): T;
   /** Ends this actor with reason `normal` when the handler returns. */
   stop(): void;
   /** Sends an exit signal. */
@@ -128,7 +138,7 @@ export interface SharedDefinition<F extends Fields, M extends Messages>
 }
 
 /** An actor whose state is an ordinary object, made by `init` on its worker. */
-export interface IsolateDefinition<S, A, M extends Messages>
+export interface IsolateDefinition<S, A, M extends Messages, V = unknown>
   extends RelationHandlers<IsolateSelf<S, M>>, LetterHandler<IsolateSelf<S, M>> {
   readonly init: (self: InitSelf<M>, args: A) => S | Promise<S>;
   readonly messages: M;
@@ -140,6 +150,13 @@ export interface IsolateDefinition<S, A, M extends Messages>
    * when its promise settles; a supervisor waits for the child's `shutdownMs`, then kills.
    */
   readonly terminate?: (self: IsolateSelf<S, M>, reason: ExitReason) => void | Promise<void>;
+  /**
+   * With `restore`, lets idle workers steal the actor: its state as a value that the codec encodes,
+   * between two turns. It changes nothing, since the actor may stay after all. A throw is an exit.
+   */
+  readonly snapshot?: (state: NoInfer<S>) => V;
+  /** Makes the state again on the other worker. Neither `terminate` nor `init` runs for a move. */
+  readonly restore?: (self: InitSelf<M>, snapshot: V) => NoInfer<S> | Promise<NoInfer<S>>;
 }
 
 /** A handler as the scheduler calls it. */
@@ -152,6 +169,8 @@ export interface BehaviourCode {
   readonly mailbox: Overflow;
   readonly init: ((self: unknown, args: unknown) => unknown) | undefined;
   readonly terminate: ((self: unknown, reason: ExitReason) => unknown) | undefined;
+  readonly snapshot: ((state: unknown) => unknown) | undefined;
+  readonly restore: ((self: unknown, snapshot: unknown) => unknown) | undefined;
   readonly down: ((self: unknown, event: unknown) => unknown) | undefined;
   readonly exited: ((self: unknown, event: unknown) => unknown) | undefined;
   readonly returned: ((self: unknown, letter: unknown) => unknown) | undefined;

@@ -10,7 +10,8 @@ import type { ActorRef } from '../contract/ref.js';
 import type { ActorChildSpec } from '../contract/supervision.js';
 import type { ChildCounts, ChildInfo } from '../contract/tree.js';
 import { ActorsError } from '../errors.js';
-import { placed, planActor, planChild, refuseNode } from '../plan.js';
+import { planActor, planChild, refuseNode } from '../plan.js';
+import { placementOf } from '../worker-threads.js';
 import type { Answer, CommandResult, SupervisorCommand, TreeRequest } from '../protocol.js';
 import type { ActorRefObject } from '../ref-object.js';
 import type { ActorThread } from '../thread.js';
@@ -74,7 +75,7 @@ export class CalledSupervisor {
     const { thread, worker } = this.#calls;
     refuseNode(options);
     if (this.#behaviour !== undefined) {
-      const placement = placed(thread, options?.worker, () => worker);
+      const placement = placementOf(thread, options?.worker, () => worker);
       const actor = planActor(thread, this.#behaviour, first, placement);
       return this.#refOf(await this.#command({ kind: 'startInstance', actor }));
     }

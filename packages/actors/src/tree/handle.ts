@@ -4,7 +4,8 @@ import type { ActorRef } from '../contract/ref.js';
 import type { ChildSpec, SupervisorSpec } from '../contract/supervision.js';
 import type { ChildCounts, ChildInfo } from '../contract/tree.js';
 import { ActorsError } from '../errors.js';
-import { placed, planActor, planChild, refuseNode } from '../plan.js';
+import { planActor, planChild, refuseNode } from '../plan.js';
+import { placementOf } from '../worker-threads.js';
 import type { CommandResult, SupervisorCommand } from '../protocol.js';
 import type { ActorRefObject } from '../ref-object.js';
 import type { IdWords } from '../spawn.js';
@@ -64,7 +65,7 @@ export class TreeHandle {
     refuseNode(options);
     if (this.#spec.strategy === 'simpleOneForOne') {
       const { behaviour, worker } = this.#spec.children;
-      const placement = placed(thread, options?.worker ?? worker, takeWorker);
+      const placement = placementOf(thread, options?.worker ?? worker, takeWorker);
       const actor = planActor(thread, behaviour, first, placement);
       return this.#refOf(await this.#command({ kind: 'startInstance', actor }));
     }

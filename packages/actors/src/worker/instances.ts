@@ -6,6 +6,8 @@ import { ActorBlock } from '../layouts.js';
 import type { ActorSelf } from './self.js';
 
 const INSTANCE = ActorBlock.plain.instance;
+/** In place of a place: its state is a snapshot (SNAPSHOT-1). */
+export const IN_TRANSIT = -1;
 
 /** See the file's header. */
 export class Instances {
@@ -28,14 +30,14 @@ export class Instances {
     this.words[block + INSTANCE] = place + 1;
   }
 
-  /** Forgets the `self` of an actor and returns it, if it has one. */
-  drop(block: number): ActorSelf | undefined {
+  /** Forgets the `self` of an actor and returns it, if it has one. @param mark 0 or IN_TRANSIT */
+  drop(block: number, mark = 0): ActorSelf | undefined {
     const place = this.words[block + INSTANCE] - 1;
     if (place < 0) return undefined;
     const self = this.selves[place];
     this.selves[place] = undefined;
     this.free.push(place);
-    this.words[block + INSTANCE] = 0;
+    this.words[block + INSTANCE] = mark;
     return self;
   }
 

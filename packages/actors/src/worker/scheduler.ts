@@ -50,8 +50,7 @@ export class Scheduler {
     this.words = home.thread.words;
     this.clock = new PacedClock(home.thread);
     this.lives = new Lives(home, onExit);
-    this.stealing = new Stealing(home.thread, (index, behaviours) =>
-      this.lives.starts.park(index, behaviours));
+    this.stealing = new Stealing(home.thread, this.lives.starts);
     this.turns = new WorkerTurns(home, this.lives, this.stealing);
     this.step = this.createStep();
   }

@@ -83,8 +83,7 @@ export class ActorSelf implements NameRegistry, Relating {
     const { thread, worker } = this.home;
     if (options?.node !== undefined)
       return requestActor(thread, behaviour, { node: options.node, args });
-    const { workers } = thread.memory.sizes;
-    const placement = placementOf(options?.worker, () => worker, workers);
+    const placement = placementOf(thread, options?.worker, () => worker);
     const { low, high } = thread.spawn(behaviour, args, placement);
     return thread.makeRef(low, high);
   }
@@ -141,6 +140,17 @@ export class ActorSelf implements NameRegistry, Relating {
     if (program.stateLayout === undefined) return indexOfId(this.low);
     const text = `${program.behaviour.name} has shared state: only actors with init own buffers`;
     throw new ActorsError('ACTORS_NOT_SUPPORTED', text);
+  }
+
+  scratch<T>(sizeBytes: number, use: (bytes: Uint8Array) => T): T {
+    return this.home.thread.scratch(sizeBytes, use);
+  }
+
+  /** Its actor goes on on another worker: what this one changed would be lost. */
+  retire(): void {
+    this.isOver = true;
+    this.low = 0;
+    Object.defineProperty(this, 'state', { get: moved, set: moved });
   }
 
   native<T>(call: () => T): T {
@@ -213,4 +223,8 @@ export class ActorSelf implements NameRegistry, Relating {
   private expired(): never {
     throw viewExpired('self was used after its turn');
   }
+}
+
+function moved(): never {
+  throw viewExpired('self was used after its actor had moved to another worker');
 }

@@ -1,8 +1,9 @@
 /**
- * Starts of the actors that one worker owns: the import of what they need, and their init. Runs on
- * the owner's thread only. See LIVES-1 and LIVES-5 for what may come between.
+ * Starts of the actors that one worker owns: the import of what they need, and their init; also
+ * after a move. Runs on the owner's thread only. See LIVES-1 and LIVES-5 for what may come between.
  */
 import type { ExitReason } from '../contract/behaviour.js';
+import { ActorsError } from '../errors.js';
 import { freeArgs } from '../final-end.js';
 import { isThenable } from '../generated/dispatch.js';
 import { ActorBlock } from '../layouts.js';
@@ -12,9 +13,11 @@ import type { ActorThread } from '../thread.js';
 import { missingPrograms, UnknownBehaviours } from '../unknown-behaviours.js';
 import type { Activation, Activations } from './activations.js';
 import { isFenced } from './fence.js';
+import { IN_TRANSIT } from './instances.js';
 import type { Instances } from './instances.js';
 import { ActorSelf } from './self.js';
 import type { WorkerHome } from './self.js';
+import { restoreSnapshot, storeSnapshot } from './snapshots.js';
 import { asTurn } from './turn-mark.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
@@ -71,6 +74,48 @@ export class Starts {
     else this.#whenImported(index, [behaviour], () => this.#begin(index, block));
   }
 
+  /**
+   * Makes an actor that may move, and was taken out of the run queue, ready for its hand-over.
+   * False if it has exited by that, or stays for good: the heap has no room for its snapshot.
+   */
+  depart(index: number): boolean {
+    const block = this.#thread.blockOf(index);
+    if (this.#words[block + plain.instance] === 0) return true;
+    try {
+      storeSnapshot(this.#thread, index, this.#instances.of(block).state);
+    } catch (error) {
+      if (error instanceof ActorsError && error.code === 'ACTORS_HEAP_EXHAUSTED') {
+        this.#words[block + plain.isPinned] = 1;
+        this.#thread.mail.runQueue.push(index);
+      } else this.#end(index, 'crashed', error);
+      return false;
+    }
+    this.#words[block + plain.scheduled] = 1;
+    this.#instances.drop(block, IN_TRANSIT)?.retire();
+    return true;
+  }
+
+  /** Lets an actor go on that this worker has taken over. */
+  arrive(index: number, block: number): void {
+    if (this.#words[block + plain.instance] === IN_TRANSIT) {
+      this.#restore(index, block);
+      return;
+    }
+    const missing = missingPrograms(this.#thread, block);
+    if (missing.length === 0) this.#thread.mail.runQueue.push(index);
+    else this.park(index, missing);
+  }
+
+  /** SNAPSHOT-2. */
+  #restore(index: number, block: number): void {
+    const self = this.#selfAt(block);
+    try {
+      this.#become(index, self, restoreSnapshot(this.#thread, index, self), 'crashed');
+    } catch (error) {
+      this.#end(index, 'crashed', error);
+    }
+  }
+
   #begin(index: number, block: number): void {
     const words = this.#words;
     if (words[block + plain.epoch] !== 0 && isFenced(this.#thread, block)) {
@@ -84,6 +129,7 @@ export class Starts {
         if (args !== 0) this.#resetState(block, program, args);
         this.#thread.requirePrograms(program, words[block + plain.heapWord]);
         this.#started(index, block);
+        if (this.#news(index)) this.#thread.mail.reschedule(index, block);
         return;
       }
       const given = this.#thread.decode(
@@ -105,43 +151,46 @@ export class Starts {
   }
 
   #init(index: number, block: number, program: Program, given: unknown): void {
+    const self = this.#selfAt(block);
+    const state = asTurn(this.#thread, index, () => program.code.init?.(self, given));
+    this.#become(index, self, state, 'startFailed', () => this.#started(index, block));
+  }
+
+  #selfAt(block: number): ActorSelf {
     const low = Atomics.load(this.#words, block + word.idLow);
     const high = Atomics.load(this.#words, block + word.idHigh);
-    const self = new ActorSelf(this.#home, low, high, undefined);
-    const state = asTurn(this.#thread, index, () => program.code.init?.(self, given));
-    if (!isThenable(state)) {
-      this.#made(index, block, self, state);
-      return;
-    }
-    const activation: Activation = { kind: 'init', self, exit: undefined };
-    const made = (value: unknown): void => {
-      this.#made(index, block, self, value, activation.exit);
-    };
-    this.#activations.hold(index, activation, state, made, (error) =>
-      this.#end(index, 'startFailed', error));
+    return new ActorSelf(this.#home, low, high, undefined);
   }
 
-  #made(
+  /** Lets an actor run when it has its state, which may be a promise of one. */
+  #become(
     index: number,
-    block: number,
     self: ActorSelf,
     state: unknown,
-    exit: ExitReason | undefined = undefined,
+    failure: ExitReason,
+    announce?: () => void,
   ): void {
-    self.state = state;
-    this.#instances.keep(block, self);
-    const ends = exit ?? (self.stopRequested ? 'normal' : undefined);
-    this.#started(index, block, ends !== undefined);
-    if (ends !== undefined) this.#end(index, ends);
+    const block = this.#thread.blockOf(index);
+    const activation: Activation = { kind: 'init', self, exit: undefined };
+    const made = (value: unknown): void => {
+      self.state = value;
+      this.#instances.keep(block, self);
+      announce?.();
+      const ends = activation.exit ?? (self.stopRequested ? 'normal' : undefined);
+      if (ends !== undefined || this.#news(index)) this.#thread.mail.reschedule(index, block);
+      if (ends !== undefined) this.#end(index, ends);
+    };
+    const failed = (error: unknown): void => this.#end(index, failure, error);
+    if (isThenable(state)) this.#activations.hold(index, activation, state, made, failed);
+    else made(state);
   }
 
-  #started(index: number, block: number, ends = false): void {
+  #started(index: number, block: number): void {
     const words = this.#words;
     Atomics.add(words, block + word.incarnation, 1);
     Atomics.store(words, block + word.phase, Phase.running);
     if (words[block + plain.restartType] === 0) freeArgs(this.#thread, block);
     else this.#thread.mail.notices.report(index, Report.started);
-    if (ends || this.#news(index)) this.#thread.mail.reschedule(index, block);
   }
 
   #whenImported(index: number, behaviours: readonly number[], then: (block: number) => void): void {

@@ -5,8 +5,8 @@
  *   the taker moves the whole remote stack to the local list before it stores itself as the owner.
  *   Between the two everybody's mail goes to the remote stack, behind what came before. The heir
  *   stays until the actor ends: who saw no owner then finds one of the two.
- * STEALING-2: only actors with shared state move, and of these none that is pinned, awaits, or is
- *   not runnable.
+ * STEALING-2: no actor moves that is pinned, awaits, or is not runnable. One with isolate state
+ *   needs a snapshot, and stays while it has buffers or a lease, or the system stops.
  * STEALING-3: a worker asks one other at a time; who asks again takes back what was not answered.
  * STEALING-4: asking and waking slow down while nothing is handed over, so that actors which must
  *   stay cost the idle workers no CPU. Waking is quick again as soon as an actor that may move has
@@ -21,7 +21,7 @@ import { FIRST_WORKER_THREAD, Phase } from '../phases.js';
 import type { Program } from '../program.js';
 import type { ActorThread } from '../thread.js';
 import type { ActorTimers } from '../timers.js';
-import { missingPrograms } from '../unknown-behaviours.js';
+import type { Starts } from './starts.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
 const THREAD_WORDS = ThreadBlock.size / 4;
@@ -38,9 +38,6 @@ const LAST_STEAL_MS = 0.05;
 const WAKE_MS = 1;
 const PAUSE_MAX_MS = 100;
 
-/** Waits until behaviours are imported, then makes the actor runnable. */
-export type Park = (index: number, behaviours: readonly number[]) => void;
-
 /** One worker's end. */
 export class Stealing {
   private readonly thread: ActorThread;
@@ -50,7 +47,7 @@ export class Stealing {
   private readonly threads: number;
   private readonly workers: number;
   private readonly handed: ReturnStacks;
-  private readonly park: Park;
+  private readonly starts: Starts;
   /** Thread that was asked and has not answered as far as is known, or 0. */
   private asked = 0;
   private askMs = 0;
@@ -58,14 +55,14 @@ export class Stealing {
   private wakeMs = 0;
   private wakePauseMs = WAKE_MS;
 
-  constructor(thread: ActorThread, park: Park) {
+  constructor(thread: ActorThread, starts: Starts) {
     this.thread = thread;
     this.mail = thread.mail;
     this.timers = thread.actorTimers;
     this.words = thread.words;
     this.threads = thread.mail.threadBlock - thread.index * THREAD_WORDS;
     this.workers = thread.memory.sizes.workers;
-    this.park = park;
+    this.starts = starts;
     const link = thread.mail.blocks + word.handNext;
     this.handed = createReturnStacks(this.words, { link, strideWords: BLOCK_WORDS });
   }
@@ -145,9 +142,7 @@ export class Stealing {
     this.mail.refill(block);
     Atomics.store(this.words, block + word.owner, this.thread.index);
     this.timers.rearm(index);
-    const missing = missingPrograms(this.thread, block);
-    if (missing.length === 0) this.mail.runQueue.push(index);
-    else this.park(index, missing);
+    this.starts.arrive(index, block);
   }
 
   /** Hands half of the runnable actors over, from the tail. Returns how many. */
@@ -161,10 +156,11 @@ export class Stealing {
     for (let looked = 0; looked < LOOKED_MAX && given < wanted; looked++) {
       const index = runQueue.popLast();
       if (index === 0) break;
-      if (this.mayMove(index)) {
+      if (!this.mayMove(index)) kept.push(index);
+      else if (this.starts.depart(index)) {
         this.hand(index, taker);
         given += 1;
-      } else kept.push(index);
+      }
     }
     while (kept.length > 0) runQueue.push(kept.pop() as number);
     return given;
@@ -179,8 +175,14 @@ export class Stealing {
       words[block + word.phase] === Phase.running &&
       words[block + plain.activation] === 0 &&
       words[block + plain.isPinned] === 0 &&
-      program?.stateLayout !== undefined
+      program !== undefined &&
+      (program.stateLayout !== undefined || this.maySnapshot(index, block, program))
     );
+  }
+
+  private maySnapshot(index: number, block: number, { code }: Program): boolean {
+    if (code.snapshot === undefined || this.words[block + plain.epoch] !== 0) return false;
+    return !this.thread.buffers.isOwner(index) && !this.thread.stopping;
   }
 
   /** True if no request of this worker is out any more. */

@@ -53,7 +53,7 @@ test('SHARES-1: of two that let go at once one frees the block, which then has n
   for (const moment of [1, 2, 3]) {
     const stage = new DyingWorker([], []);
     const { memory, main: { heap } } = stage;
-    const block = heap.allocate(64);
+    const block = heap.allocateShareable(64, 0);
     heap.share(block);
     let left = Infinity;
     const seen = new SystemMemory(memory.sizes, memory.region.memory, ({ words, longs }) => ({

@@ -140,7 +140,7 @@ export class ThreadBuffers {
     }
     const thread = this.#thread;
     return this.make(owner, (slot) =>
-      nameBlock(thread, slot, thread.heap.allocateZeros(sizeBytes), sizeBytes));
+      nameBlock(thread, slot, thread.heap.allocateShareable(sizeBytes, 0), sizeBytes));
   }
 
   /** Moves a buffer to another owner of this thread. @param taker names that one in errors */

@@ -2,6 +2,7 @@
  * The shared memory of one actor system: one region, reserved at start, with every pool in it
  * (ARCHITECTURE M1). Owns the sizes of the sections. Every thread attaches with the same sizes.
  */
+import assert from 'node:assert/strict';
 import {
   attachRegion,
   createBlockHeap,
@@ -101,7 +102,12 @@ const KEPT_SHARE = 8;
  */
 const PAYLOAD_TOUCHED = MessageSlot.offset.inline / 4 + 15;
 
-function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
+/** Blocks in so many bytes have one word for their shares; a word each would not fit 4 GiB. */
+export const SHAREABLE_BYTES_MIN = 256;
+const SHARES_SHIFT = Math.log2(SHAREABLE_BYTES_MIN / BLOCK_BYTES_MIN);
+
+/** @throws MemoryError MEMORY_LIMIT beyond 4 GiB */
+export function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
   const threads = FIRST_WORKER_THREAD + sizes.workers;
   const blocks = 1 + sizes.maxActors + MAX_SYSTEM_ACTORS;
   const words = (name: SectionName, count: number) => ({ name, count, elementBytes: 4 });
@@ -119,7 +125,7 @@ function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
     ...indexSections(sizes.workers, blocks),
     words('slotControl', slotPoolWords(sizes.slots)),
     words('blockControl', blockHeapWords(sizes.heapMiB, threads)),
-    words('blockShares', (sizes.heapMiB * BLOCK_BYTES_MAX) / BLOCK_BYTES_MIN),
+    words('blockShares', (sizes.heapMiB * BLOCK_BYTES_MAX) / SHAREABLE_BYTES_MIN),
     { name: 'actors', count: blocks, elementBytes: ActorBlock.size },
     { name: 'slots', count: 1 + sizes.slots, elementBytes: MessageSlot.size },
     { name: 'actorHeaps', count: blocks, elementBytes: ACTOR_HEAP_SIZE, alignBytes: 4_096 },
@@ -224,7 +230,6 @@ export class ThreadHeap {
   private readonly end: BlockHeapThread;
   private readonly bytes: Buffer;
   private readonly words: Int32Array;
-  /** Plus a block: the word of its shares. */
   private readonly shares: number;
 
   constructor(memory: SystemMemory, thread: number) {
@@ -232,7 +237,7 @@ export class ThreadHeap {
     this.end = memory.blocks.thread(thread);
     this.bytes = Buffer.from(memory.region.buffer);
     this.words = memory.region.words;
-    this.shares = memory.region.plan.sections.blockShares.word - 1;
+    this.shares = memory.region.plan.sections.blockShares.word;
   }
 
   /** Copies bytes into a new block. @throws ActorsError ACTORS_HEAP_EXHAUSTED */
@@ -255,11 +260,11 @@ export class ThreadHeap {
     throw new ActorsError('ACTORS_HEAP_EXHAUSTED', `${cause.message} (option heapMiB)`, { cause });
   }
 
-  /** The same, with nothing in it of earlier blocks. */
-  allocateZeros(sizeBytes: number): number {
-    const block = this.allocate(sizeBytes);
+  /** The same, of one that may be shared, filled with zeros or with so many bytes. */
+  allocateShareable(sizeBytes: number, contents: 0 | Uint8Array): number {
+    const block = this.allocate(Math.max(sizeBytes, SHAREABLE_BYTES_MIN));
     const at = this.blocks.byteOffset(block);
-    this.bytes.fill(0, at, at + sizeBytes);
+    this.bytes.fill(contents, at, at + sizeBytes);
     return block;
   }
 
@@ -298,21 +303,26 @@ export class ThreadHeap {
 
   /** Adds a holder to a block that the caller holds. */
   share(block: number): void {
-    Atomics.add(this.words, this.shares + block, 1);
+    assert(this.sizeBytes(block) >= SHAREABLE_BYTES_MIN, 'a shared block has its word to itself');
+    Atomics.add(this.words, this.sharesOf(block), 1);
   }
 
   /** True if a block that the caller holds has other holders. */
   isShared(block: number): boolean {
-    return Atomics.load(this.words, this.shares + block) !== 0;
+    return Atomics.load(this.words, this.sharesOf(block)) !== 0;
   }
 
   /** Lets go of a block, which is free if the caller was its last holder (SHARES-1). */
   free(block: number, generation: number = this.blocks.generation(block)): void {
     if (this.isShared(block)) {
-      if (Atomics.sub(this.words, this.shares + block, 1) > 0) return;
-      Atomics.store(this.words, this.shares + block, 0);
+      if (Atomics.sub(this.words, this.sharesOf(block), 1) > 0) return;
+      Atomics.store(this.words, this.sharesOf(block), 0);
     }
     this.end.free(block, generation);
+  }
+
+  private sharesOf(block: number): number {
+    return this.shares + ((block - 1) >> SHARES_SHIFT);
   }
 }
 

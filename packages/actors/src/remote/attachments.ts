@@ -7,6 +7,7 @@
  * ATTACHMENT-2: what has come and must wait leaves the heap, but for some that are in at most an
  *   eighth of its segments. Else a message could wait for room that others have who wait for it.
  */
+import { SHAREABLE_BYTES_MIN } from '../memory.js';
 import type { ActorThread } from '../thread.js';
 import { blockIn, payloadIn, takeBlock } from '../value-message.js';
 
@@ -38,7 +39,7 @@ export class Attachments {
   /** Where an attachment is to arrive; undefined if the heap has no room now. */
   allocate(length: number): Uint8Array | undefined {
     const { heap, bytes } = this.#thread;
-    const block = heap.tryAllocate(length);
+    const block = heap.tryAllocate(Math.max(length, SHAREABLE_BYTES_MIN));
     if (block === 0) return undefined;
     const at = heap.byteOffset(block);
     const berth = bytes.subarray(at, at + length);
@@ -52,7 +53,8 @@ export class Attachments {
    */
   blockFor(payload: Uint8Array): number {
     if (payload.length === 0) return 0;
-    return this.#blocks.get(payload) ?? this.#thread.heap.store(payload);
+    const { heap } = this.#thread;
+    return this.#blocks.get(payload) ?? heap.allocateShareable(payload.length, payload);
   }
 
   /** Says whether a message has the block; if none has, all is as it was before `blockFor`. */

@@ -53,6 +53,23 @@ export interface LoadProbe {
   sample(): Promise<NodeLoad>;
 }
 
+/**
+ * Judges the silence of one node. Times are monotonic milliseconds of the observer, and never fall.
+ * What it finds makes a node suspect, and removes none (CLUSTER-C5).
+ *
+ * DETECTOR-1: before the first heartbeat there is no suspicion.
+ * DETECTOR-2: a node whose heartbeats come on time is not silent.
+ * DETECTOR-3: without heartbeats suspicion never falls, and the node is silent from some time on.
+ * DETECTOR-4: a heartbeat ends a silence, and the next silence is found too.
+ * DETECTOR-5: answers follow from the times since its own heartbeats, however often it is asked.
+ */
+export interface FailureDetector {
+  heartbeat(nowMs: number): void;
+  /** The level of suspicion, 0 to Infinity, which is shown as `phiScore`. */
+  phi(nowMs: number): number;
+  silent(nowMs: number): boolean;
+}
+
 /** Operations on a cluster. Exactly the four of `requiresConsensus` go through agreement. */
 export type ClusterOperation =
   | 'node_join'

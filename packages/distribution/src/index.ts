@@ -54,6 +54,6 @@ export { single } from './single/single.js';
 
 export { MAX_GPUS_PER_NODE } from './contract.js';
 export type {
-  ClusterNode, ClusterOperation, Committed, Consensus, ConsensusStatus, GpuInfo, Lease, LoadProbe,
-  MemberChange, NodeLoad,
+  ClusterNode, ClusterOperation, Committed, Consensus, ConsensusStatus, FailureDetector, GpuInfo,
+  Lease, LoadProbe, MemberChange, NodeLoad,
 } from './contract.js';

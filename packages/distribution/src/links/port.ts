@@ -4,7 +4,7 @@
  * service's, frame by frame as its transport has it.
  *
  * Each service has connections of its own. This is how lanes are kept apart: a gradient that fills
- * the buffers of the bulk service delays no heartbeat of another.
+ * the buffers of one service delays no heartbeat of another (decision 0028).
  *
  * The connections of all services count for the transport's limit of one listener.
  *

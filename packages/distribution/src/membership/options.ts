@@ -1,8 +1,9 @@
 import type { Random } from '@ganglion/runtime/contract';
 
+import type { FailureDetector } from '../contract.js';
 import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
 import { INCARNATIONS_PER_START, INCARNATION_MAX } from './messages.js';
-import { phiAccrualDefaults, resolvePhiAccrualOptions } from './phi-accrual.js';
+import { phiAccrual, phiAccrualDefaults, resolvePhiAccrualOptions } from './phi-accrual.js';
 import type { PhiAccrualOptions, ResolvedPhiAccrualOptions } from './phi-accrual.js';
 
 /** Times and counts that follow from the network between the nodes. */
@@ -28,6 +29,11 @@ export interface SwimTimings {
   /** Heartbeats of the watched members (CLUSTER-C4). */
   readonly heartbeatIntervalMs: number;
   readonly phi: PhiAccrualOptions;
+  /**
+   * Makes a detector for each member that is watched, and a new one after each silence.
+   * @default `phiAccrual(phi)`
+   */
+  readonly detector?: () => FailureDetector;
 }
 
 /** Limits of what a node keeps and sends. */
@@ -146,7 +152,7 @@ const limits: Required<SwimLimits> = Object.freeze({
 });
 
 const KEYS = Object.freeze([
-  'id', 'address', 'start', 'random', ...Object.keys(lan), ...Object.keys(limits),
+  'id', 'address', 'start', 'random', 'detector', ...Object.keys(lan), ...Object.keys(limits),
 ]);
 const DURATIONS = Object.freeze([
   'gossipIntervalMs', 'exchangeIntervalMs', 'heartbeatIntervalMs', 'goneMs',
@@ -165,7 +171,7 @@ const COUNT = Object.freeze({ min: 1, max: 2 ** 20 });
 export function resolveSwimOptions(options: SwimOptions): ResolvedSwimOptions {
   refuseUnknownKeys('swim', options, KEYS);
   const phi = resolvePhiAccrualOptions(options.phi ?? lan.phi);
-  const resolved = { ...lan, ...limits, ...options, phi };
+  const resolved = { ...lan, ...limits, detector: () => phiAccrual(phi), ...options, phi };
   requireText('id', resolved.id, 128);
   requireText('address', resolved.address, 256);
   const startMax = Math.floor(INCARNATION_MAX / INCARNATIONS_PER_START);

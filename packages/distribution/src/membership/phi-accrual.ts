@@ -2,6 +2,7 @@
  * The phi accrual failure detector (Hayashibara et al., 2004) with the logistic approximation of
  * the normal distribution. It owns the intervals between the heartbeats of one node, and no clock.
  */
+import type { FailureDetector } from '../contract.js';
 import { refuseUnknownKeys, requireInteger } from '../options.js';
 
 /** How a detector judges silence. */
@@ -57,8 +58,8 @@ export function resolvePhiAccrualOptions(options: PhiAccrualOptions): ResolvedPh
   return resolved;
 }
 
-/** Judges the silence of one node. Times are monotonic milliseconds of the observer. */
-export interface PhiAccrual {
+/** A detector that learns how regular a node's heartbeats are. */
+export interface PhiAccrual extends FailureDetector {
   /**
    * The node was heard. An interval that ended a silence beyond the threshold is not remembered:
    * it says how long the failure took, not how regular the node is.

@@ -3,13 +3,12 @@
  * watched by the five after it. Whoever watches asks for the heartbeats, so that two nodes with
  * different views never take an unwatched member for a silent one.
  */
+import type { FailureDetector } from '../contract.js';
 import type { MemberFact } from './messages.js';
-import { phiAccrual } from './phi-accrual.js';
-import type { PhiAccrual } from './phi-accrual.js';
 import type { Roster } from './roster.js';
 
 interface Watched {
-  readonly detector: PhiAccrual;
+  readonly detector: FailureDetector;
   /** That of the last heartbeat. */
   incarnation: number;
 }
@@ -63,7 +62,7 @@ export class Watcher {
   }
 
   #watch(): Watched {
-    return { detector: phiAccrual(this.#roster.options.phi), incarnation: 0 };
+    return { detector: this.#roster.options.detector(), incarnation: 0 };
   }
 
   /** The members next before this one on the ring. */

@@ -7,6 +7,8 @@ export type {
 } from './cluster-program.js';
 export { consensusConformance } from './consensus.js';
 export type { ConsensusSubject } from './consensus.js';
+export { detectorConformance } from './detector.js';
+export type { DetectorSubject } from './detector.js';
 export { simulateGroup } from './group-simulation.js';
 export type { GroupSimulationOptions, GroupSimulationReport } from './group-simulation.js';
 export { historyRecorder } from './history.js';

@@ -58,8 +58,10 @@ export function planActor(
 
 /** @throws ActorsError ACTORS_NOT_SUPPORTED for a child on another node */
 export function refuseNode(options: SpawnOptions | undefined): void {
-  if (options?.node === undefined) return;
-  const text = `a child lives on the node of its supervisor, not on node ${options.node}`;
+  const { node, device } = options ?? {};
+  if (node === undefined && device === undefined) return;
+  const other = node === undefined ? `one with ${device}` : `node ${node}`;
+  const text = `a child lives on the node of its supervisor, not on ${other}`;
   throw new ActorsError('ACTORS_NOT_SUPPORTED', text);
 }
 

@@ -3,7 +3,7 @@
  * file.
  */
 import type { ArenaMemory, HostArena } from '@ganglion/memory/contract';
-import type { Neighbour } from './contract/cluster.js';
+import type { Neighbour, NodeReport } from './contract/cluster.js';
 import type { ExportName } from './contract/scheduling.js';
 import type { ExitReason } from './contract/behaviour.js';
 import type { ChildPolicy, Strategy, SupervisorPolicy } from './contract/supervision.js';
@@ -198,6 +198,7 @@ export type FromControl =
   | { readonly kind: 'event'; readonly event: SystemEvent }
   /** A node is new, or its state is. */
   | { readonly kind: 'neighbour'; readonly neighbour: Neighbour }
+  | { readonly kind: 'reports'; readonly reports: readonly NodeReport[] }
   /** `leave` is done, or why it is not. */
   | { readonly kind: 'left'; readonly refusal: string | undefined }
   /** Its loop has ended with an error: the thread is of no use any more. */

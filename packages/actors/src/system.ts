@@ -25,11 +25,13 @@ import type { ActorRefObject } from './ref-object.js';
 import type { WhenRegisteredOptions } from './contract/names.js';
 import type { ActorScheduler } from './contract/scheduling.js';
 import type { ActorRef } from './contract/ref.js';
-import type { ActorCluster, Neighbour } from './contract/cluster.js';
+import type { ActorCluster } from './contract/cluster.js';
 import type { ActorPinning } from './contract/pinning.js';
 import type { ActorTracer } from './contract/tracing.js';
 import { ClusterCalls } from './remote/cluster-calls.js';
-import { requestActor } from './remote/request.js';
+import { KnownNodes } from './remote/known-nodes.js';
+import type { KnownNode } from './remote/known-nodes.js';
+import { requestActor, requestSpawn } from './remote/request.js';
 import { drainInbox, settleInDoubt } from './reply.js';
 import { schedulers } from './scheduler.js';
 import { shardedOn } from './sharded.js';
@@ -113,7 +115,7 @@ class MainSystem implements ActorSystem {
     { readonly resolve: () => void; readonly reject: (error: ActorsError) => void } | undefined;
   #onStopped: (() => void) | undefined;
   #onLeft: ((refusal: string | undefined) => void) | undefined;
-  readonly #neighbours = new Map<string, Neighbour>();
+  readonly #nodes = new KnownNodes();
 
   constructor(
     options: ResolvedActorSystemOptions,
@@ -159,9 +161,8 @@ class MainSystem implements ActorSystem {
   spawn<B extends AnyBehaviour>(behaviour: B, ...args: SpawnArguments<B>): ActorRef<B> {
     this.#checkRunning();
     const [given, options] = args as readonly [given?: unknown, options?: SpawnOptions];
-    const node = options?.node;
-    if (node !== undefined)
-      return requestActor(this.#thread, behaviour, { node, args: given }).as(behaviour);
+    if (options?.node !== undefined || options?.device !== undefined)
+      return requestSpawn(this.#thread, behaviour, given, options).as(behaviour);
     const placement = placementOf(this.#thread, options?.worker, () => this.#takeWorker());
     const { low, high } = this.#thread.spawn(behaviour, given, placement);
     return this.#thread.makeRef(low, high) as ActorRef as ActorRef<B>;
@@ -266,8 +267,8 @@ class MainSystem implements ActorSystem {
     return systemStats(this.#thread);
   }
 
-  nodes(): readonly Neighbour[] {
-    return [...this.#neighbours.values()];
+  nodes(): readonly KnownNode[] {
+    return this.#nodes.all;
   }
 
   async leave(): Promise<void> {
@@ -332,7 +333,10 @@ class MainSystem implements ActorSystem {
         this.options.onEvent(message.event);
         return;
       case 'neighbour':
-        this.#meet(message.neighbour);
+        this.options.onEvent(this.#nodes.meet(message.neighbour));
+        return;
+      case 'reports':
+        this.#nodes.note(message.reports);
         return;
       case 'left':
         this.#onLeft?.(message.refusal);
@@ -349,13 +353,6 @@ class MainSystem implements ActorSystem {
       case 'stopped':
         this.#onStopped?.();
     }
-  }
-
-  #meet(neighbour: Neighbour): void {
-    const { id, state } = neighbour;
-    if (state === 'gone') this.#neighbours.delete(id);
-    else this.#neighbours.set(id, neighbour);
-    this.options.onEvent({ kind: 'node', node: id, state });
   }
 
   #controlExited(cause: string): void {

@@ -44,9 +44,15 @@ export interface SpawnOptions {
   readonly worker?: number | 'leastLoaded';
   /**
    * Id of a node of the cluster. The ref is good at once: mail waits for the start, and if there is
-   * no such node or it refuses, the actor has ended. @default this node
+   * no such node or it refuses, the actor has ended. 'leastLoaded' is the node with the most room,
+   * this one included and none that is suspect; a burst is shared by room. @default this node
    */
   readonly node?: string;
+  /**
+   * Name of a backend, such as 'cuda': the least loaded node of those that report such a device.
+   * Not with the id of a node.
+   */
+  readonly device?: string;
 }
 
 /**

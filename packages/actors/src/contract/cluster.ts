@@ -8,7 +8,7 @@
  *   it.
  * SEAT-4: a node's frames come when this one knows it: from `neighbours`, or `changed` has told.
  */
-import type { Lease } from '@ganglion/distribution/contract';
+import type { ClusterNode, Lease, NodeLoad } from '@ganglion/distribution/contract';
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
 import type { ExportName } from './scheduling.js';
 
@@ -22,6 +22,12 @@ export interface Neighbour {
    * actors have ended.
    */
   readonly state: 'alive' | 'suspect' | 'gone';
+}
+
+/** What a node has measured of itself, and how it is heard here. */
+export interface NodeReport extends Omit<ClusterNode, 'load'> {
+  /** Undefined, and `gpus` is empty, until the node's first figures are here. */
+  readonly load: NodeLoad | undefined;
 }
 
 /** Where attachments are while they leave and arrive. */
@@ -63,6 +69,8 @@ export interface ClusterSeat {
   /** Begins to tell; called once. */
   take(handler: SeatHandler): void;
   neighbours(): readonly Neighbour[];
+  /** Of this node and its neighbours. */
+  reports(): readonly NodeReport[];
   /**
    * Queues a frame, whose bytes must not change after, and bytes that go with it. Throws when too
    * much waits for the node; the frame was not taken then.

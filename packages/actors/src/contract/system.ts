@@ -4,7 +4,7 @@ import type {
   AnyBehaviour, ExitReason, ExitRequest, SingletonArguments, SpawnArguments,
 } from './behaviour.js';
 import type { BufferAllocator } from './buffers.js';
-import type { Neighbour, SeatEvent } from './cluster.js';
+import type { Neighbour, NodeReport, SeatEvent } from './cluster.js';
 import type { ActorInfo, DeadLetterCause, SystemStats } from './inspection.js';
 import type { ClusterNameRegistry, NameRegistry } from './names.js';
 import type { ActorRef } from './ref.js';
@@ -226,8 +226,11 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
   inspectActor(ref: ActorRef): ActorInfo;
   /** Counts of what is in use. Looks at every actor and slot that was ever used. */
   stats(): SystemStats;
-  /** The other nodes of the cluster, as this one knows them; none without a cluster. */
-  nodes(): readonly Neighbour[];
+  /**
+   * The other nodes of the cluster, as this one knows them; none without a cluster. Their reports
+   * are renewed once a second, so a new node has none at first.
+   */
+  nodes(): readonly (Neighbour & Partial<NodeReport>)[];
   /**
    * Leaves the cluster for good, and stops. The others know at once that its actors have ended.
    * @throws ActorsError ACTORS_UNREACHABLE if nobody can decide that now; the system goes on then

@@ -8,6 +8,7 @@ import { SystemMemory } from '../memory.js';
 import { CONTROL_THREAD } from '../phases.js';
 import { Poller } from '../poller.js';
 import type { ControlData, FromControl, ToControl } from '../protocol.js';
+import { postReports } from '../remote/known-nodes.js';
 import { RunQueue } from '../run-queue.js';
 import { ActorThread } from '../thread.js';
 import { Control } from './control.js';
@@ -50,7 +51,9 @@ try {
   const threads = nodeThreads();
   const control = new Control({ data, thread, threads, workerEntry, post, place, poller });
   const ignore = own.onMessage((message) => control.receive(message as ToControl));
+  const reports = place && postReports(place.seat, timers, post);
   await control.run();
+  reports?.cancel();
   ignore();
 } catch (error) {
   post({ kind: 'failed', text: textOf(error) });

@@ -24,6 +24,7 @@ import { Border } from './border.js';
 import { Cargo } from './cargo.js';
 import { ClusterActors } from './cluster-actors.js';
 import { shipCorked } from './cork.js';
+import { Destinations } from './destinations.js';
 import type { ExchangeParts } from './exchange-parts.js';
 import { FrameKind, isRequest } from './frame.js';
 import type { Frame, FrameReader } from './frame.js';
@@ -65,8 +66,7 @@ export class Exchange {
   readonly #requests: Requests;
   readonly #watches: Watches;
   readonly #bonds: Bonds;
-  /** What is asked of nodes that are not known yet. */
-  readonly #unmet = new Map<StandIn, ActorRequest>();
+  readonly #destinations: Destinations;
   readonly #looks: Looks;
   readonly #stalls: Stalls;
 
@@ -98,6 +98,14 @@ export class Exchange {
     this.#requests = new Requests({
       ...parts, border: this.#border, shapes,
       open: (text, behaviour) => this.clusterActors.shards.open(...keyOf(text), behaviour),
+    });
+    this.#destinations = new Destinations({
+      thread, seat, peers: this.#peers,
+      found: (standIn, request) => {
+        this.#request(standIn, request);
+        this.#looks.request();
+      },
+      missed: (standIn, text) => this.#end(standIn, missing('noActor', text)),
     });
     this.clusterActors = new ClusterActors({
       ...parts,
@@ -205,12 +213,7 @@ export class Exchange {
     const { id, state } = neighbour;
     const peer = this.#peers.meet(neighbour);
     if (peer === undefined) return;
-    for (const [standIn, request] of this.#unmet) {
-      if (request.node !== id || state !== 'alive') continue;
-      this.#unmet.delete(standIn);
-      standIn.peer = peer;
-      this.#request(standIn, request);
-    }
+    if (state === 'alive') this.#destinations.met(peer);
     this.#parts.meet({ id, number: peer.number, state });
     if (state !== 'alive') this.#outgoing.asks.failAll(peer);
     this.clusterActors.changed(peer);
@@ -250,16 +253,10 @@ export class Exchange {
     const id = { low: words[block + word.idLow], high: words[block + word.idHigh] };
     const request = this.#requests.read(block);
     if (request.node === '') return this.#wantOfCluster(id, request);
-    const peer = this.#peers.get(request.node);
+    const peer = this.#destinations.find(request);
     const standIn = this.#standIns.adopt(peer ?? this.#peers.self, id);
     if (peer !== undefined) return this.#request(standIn, request);
-    // It may only just have joined, and be heard of in a moment; an ask is to end with the reason.
-    this.#unmet.set(standIn, request);
-    const { timers, askTimeoutMs } = this.#thread;
-    timers.after(askTimeoutMs / 2, () => {
-      const text = `the cluster has no node ${request.node}`;
-      if (this.#unmet.has(standIn)) this.#end(standIn, missing('noActor', text));
-    });
+    this.#destinations.wait(standIn, request);
     return standIn;
   }
 
@@ -291,7 +288,7 @@ export class Exchange {
     this.#outgoing.forget(standIn);
     this.#bonds.broken(standIn);
     if (this.clusterActors.lost(standIn, exit)) return;
-    this.#unmet.delete(standIn);
+    this.#destinations.forget(standIn);
     this.#requests.forget(standIn);
     this.#standIns.ended(standIn, exit);
   }

@@ -2,7 +2,7 @@
  * Asking for an actor on another node, from any thread: its stand-in is made at once, with the
  * request in the place of arguments. The control thread goes on with it (requests.ts).
  */
-import type { AnyBehaviour } from '../contract/behaviour.js';
+import type { AnyBehaviour, SpawnOptions } from '../contract/behaviour.js';
 import { ActorsError } from '../errors.js';
 import { SystemBlock } from '../layouts.js';
 import { CONTROL_THREAD } from '../phases.js';
@@ -14,6 +14,8 @@ import type { ActorThread } from '../thread.js';
 export interface ActorRequest {
   /** Empty for an actor of the cluster, on whichever node it is. */
   readonly node: string;
+  /** With LEAST_LOADED: the backend that the node must have a device of. */
+  readonly device?: string;
   /** Of an actor that there is on the node; undefined for one to be started. */
   readonly name: string | undefined;
   /** Undefined unless it stands for whoever the cluster knows by this key. */
@@ -33,7 +35,7 @@ export interface ActorRequest {
  * key; or whoever the cluster has once: a singleton, a child of a tree, or the actor of a name.
  */
 export type WantedActor =
-  | { readonly node: string; readonly args: unknown }
+  | { readonly node: string; readonly device?: string | undefined; readonly args: unknown }
   | { readonly node: string; readonly name: string }
   | { readonly sharded: string; readonly key: string }
   | { readonly scope: 'singleton'; readonly name: string; readonly args: unknown }
@@ -43,6 +45,9 @@ export type WantedActor =
 export function clusterKey(scope: 'singleton' | 'child' | 'name', name: string): string {
   return `${scope}/${name}`;
 }
+
+/** In the place of a node's id. */
+export const LEAST_LOADED = 'leastLoaded';
 
 const NOTHING = new Uint8Array(0);
 const NODE_ID_LENGTH_MAX = 128;
@@ -67,6 +72,7 @@ export function requestActor(
   const image = 'args' in wanted ? imageOf(thread, behaviour, wanted.args) : undefined;
   const request: ActorRequest = {
     node,
+    ...('device' in wanted && wanted.device !== undefined && { device: wanted.device }),
     name: nameOf(wanted),
     follows,
     isSingleton: 'scope' in wanted && wanted.scope === 'singleton',
@@ -81,6 +87,23 @@ export function requestActor(
     { placement: { thread: CONTROL_THREAD, isPinned: true }, restartType: 0, parent: 0 },
   );
   return thread.makeRef(low, high);
+}
+
+/** A `spawn` that names a node or a device. @throws ActorsError as `requestActor` does */
+export function requestSpawn(
+  thread: ActorThread,
+  behaviour: AnyBehaviour,
+  args: unknown,
+  { node = LEAST_LOADED, device }: SpawnOptions,
+): ActorRefObject {
+  if (device !== undefined) {
+    if (typeof device !== 'string' || node !== LEAST_LOADED) {
+      const text = `device is ${String(device)}; it must name a backend, without the id of a node`;
+      throw new ActorsError('ACTORS_OPTION_INVALID', text);
+    }
+    requireCluster(thread, `device is ${device}`);
+  }
+  return requestActor(thread, behaviour, { node, device, args });
 }
 
 function nameOf(wanted: WantedActor): string | undefined {

@@ -3,7 +3,7 @@ import { links } from '@ganglion/distribution';
 import type { Cluster, ClusterEvent, Lease, Links } from '@ganglion/distribution';
 import type { Timer } from '@ganglion/runtime/contract';
 import type {
-  ClusterSeat, Neighbour, SeatComponents, SeatHandler,
+  ClusterSeat, Neighbour, NodeReport, SeatComponents, SeatHandler,
 } from '../contract/cluster.js';
 import { refusalsOf, reportRefusals } from './refusal-reports.js';
 
@@ -63,6 +63,10 @@ class MemberSeat implements ClusterSeat {
 
   neighbours(): readonly Neighbour[] {
     return this.#cluster.nodes().filter(({ id }) => id !== this.id);
+  }
+
+  reports(): readonly NodeReport[] {
+    return this.#cluster.nodes();
   }
 
   send(to: string, frame: Uint8Array, attachment?: Uint8Array): void {

@@ -4,7 +4,7 @@
  */
 import type { Lease } from '@ganglion/distribution/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
-import type { ClusterSeat, Neighbour, SeatHandler } from '../contract/cluster.js';
+import type { ClusterSeat, Neighbour, NodeReport, SeatHandler } from '../contract/cluster.js';
 import type { SteppedEnd } from './end.js';
 import { stallingTime } from './stalling-time.js';
 import type { StallingTime } from './stalling-time.js';
@@ -19,6 +19,8 @@ interface Letter {
   readonly attachment: Uint8Array | undefined;
 }
 
+type Figures = Pick<NodeReport, 'gpus' | 'load'>;
+
 const ROUNDS_MAX = 10_000;
 const STALL_STEP_MS = 100;
 
@@ -26,6 +28,7 @@ class SteppedSeat implements ClusterSeat, Claimant {
   readonly id: string;
   readonly number: number;
   state: Neighbour['state'] = 'alive';
+  figures: Figures = { gpus: [], load: undefined };
   handler: SeatHandler | undefined;
   readonly inbox: Letter[] = [];
   readonly #seats: readonly SteppedSeat[];
@@ -52,6 +55,11 @@ class SteppedSeat implements ClusterSeat, Claimant {
 
   neighbours(): readonly Neighbour[] {
     return this.#seats.filter((seat) => seat !== this);
+  }
+
+  reports(): readonly NodeReport[] {
+    return this.#seats.map(({ id, figures }) =>
+      ({ id, address: id, lastHeartbeatMs: 0, phiScore: 0, ...figures }));
   }
 
   send(to: string, frame: Uint8Array, attachment?: Uint8Array): void {
@@ -109,6 +117,8 @@ export interface SteppedCluster {
    * the first to wake.
    */
   stall(node: string, ms: number): Promise<void>;
+  /** What all know of a node's devices and load from now on. */
+  report(node: string, figures: Figures): void;
   /** Tells all others that a node's state has changed. */
   change(node: string, state: Neighbour['state']): void;
   /**
@@ -176,6 +186,10 @@ class SteppedNodes implements SteppedCluster {
     for (const worker of system.workers.keys()) system.step(worker);
     time.resume();
     this.change(id, 'alive');
+  }
+
+  report(id: string, figures: Figures): void {
+    this.#nodeOf(id).seat.figures = figures;
   }
 
   expire(lease: string): void {

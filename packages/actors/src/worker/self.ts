@@ -10,7 +10,7 @@ import { ActorBlock } from '../layouts.js';
 import { viewExpired } from '../generated/views.js';
 import { exitSignal } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
-import { requestActor } from '../remote/request.js';
+import { requestActor, requestSpawn } from '../remote/request.js';
 import type { ActorRef } from '../contract/ref.js';
 import type { Timer } from '../contract/timers.js';
 import type { Relating } from '../contract/relations.js';
@@ -81,8 +81,8 @@ export class ActorSelf implements NameRegistry, Relating {
 
   spawn(behaviour: AnyBehaviour, args?: unknown, options?: SpawnOptions): ActorRef {
     const { thread, worker } = this.home;
-    if (options?.node !== undefined)
-      return requestActor(thread, behaviour, { node: options.node, args });
+    if (options?.node !== undefined || options?.device !== undefined)
+      return requestSpawn(thread, behaviour, args, options);
     const placement = placementOf(thread, options?.worker, () => worker);
     const { low, high } = thread.spawn(behaviour, args, placement);
     return thread.makeRef(low, high);

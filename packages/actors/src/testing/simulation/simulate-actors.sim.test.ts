@@ -16,6 +16,7 @@ function seatLike(seat: ClusterSeat, changes: Partial<ClusterSeat>): ClusterSeat
     id, number, root,
     take: (handler) => seat.take(handler),
     neighbours: () => seat.neighbours(),
+    reports: () => seat.reports(),
     send: (...frame) => seat.send(...frame),
     bufferedBytes: (to) => seat.bufferedBytes(to),
     refuse: (from) => seat.refuse(from),

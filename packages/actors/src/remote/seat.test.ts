@@ -1,0 +1,56 @@
+import { joinCluster, seeds } from '@ganglion/distribution';
+import { seededRandom } from '@ganglion/runtime';
+import type { Transport } from '@ganglion/runtime/contract';
+import { SimulatedHost, SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
+import { expect, test } from 'vitest';
+import { seatIn } from './seat.js';
+
+const LOAD = { cpuUsage: 0, memoryUsage: 0, gpuUsage: [], networkBandwidth: 0 };
+const GRADIENT_BYTES = 65_536;
+
+/** A gradient takes for ever, and so does all that is behind it on its connection. */
+function narrow(transport: Transport): Transport {
+  return {
+    ...transport,
+    connect: async (address, handler) => {
+      const connection = await transport.connect(address, handler);
+      const send = connection.send.bind(connection);
+      let isBlocked = false;
+      connection.send = (frame) => {
+        isBlocked ||= frame.length >= GRADIENT_BYTES;
+        if (!isBlocked) send(frame);
+      };
+      return connection;
+    },
+  };
+}
+
+test('ARCHITECTURE D4: neither heartbeats nor consensus wait behind a gradient', async () => {
+  const time = virtualTime();
+  const { clock, timers } = time;
+  const random = seededRandom(1);
+  const network = new SimulatedNetwork({ timers, random });
+  const joined = Promise.all(['a', 'b'].map(async (id) => {
+    const host = new SimulatedHost({ name: id, clock, timers, network, random: random.fork(id) });
+    const parts = host.start();
+    const member = await joinCluster({
+      ...parts, id, cluster: 'c', address: id, discovery: seeds(['a']), bootstrap: id === 'a',
+      transport: narrow(parts.transport), probe: { sample: async () => LOAD },
+    });
+    return { member, seat: await seatIn(member, { ...parts, data: id, emit: () => undefined }) };
+  }));
+  await time.run(15_000);
+  const [a, b] = await joined;
+  const events: unknown[] = [];
+  for (const [from, to] of [[a, b], [b, a]]) {
+    from.member.onChange((event) => events.push(event));
+    from.seat.send(to.seat.id, new Uint8Array(8), new Uint8Array(GRADIENT_BYTES));
+  }
+  await time.run(10_000);
+  const lease = b.seat.lease('one');
+  await time.run(200);
+  expect(await Promise.race([lease, time.run(1)])).toMatchObject({ epoch: 1 });
+  expect(events).toEqual([]);
+  expect(a.seat.bufferedBytes('b')).toBeGreaterThan(GRADIENT_BYTES);
+  expect(a.seat.reports().map(({ phiScore }) => phiScore)).toEqual([0, 0]);
+});

@@ -2,6 +2,9 @@
  * What a run takes of the native addon, a module that no layer imports: found by its URL, taken as
  * a value.
  */
+import { createRequire } from 'node:module';
+import { pathToFileURL } from 'node:url';
+
 import type { NativeKernels } from '@ganglion/gpu/contract';
 import type { NativeDriver } from '@ganglion/gpu/kernels';
 
@@ -26,4 +29,14 @@ async function load<Parts>(module: string): Promise<Parts> {
   const { native } = (await import(module)) as { readonly native?: unknown };
   if (typeof native !== 'function') throw new TypeError(`${module} exports no function native`);
   return native() as Parts;
+}
+
+/** URL of a module as seen from `from`, or else from this package. */
+export function resolveModule(specifier: string, from: string): string {
+  if (/^(file|data|node):/.test(specifier)) return specifier;
+  try {
+    return pathToFileURL(createRequire(from).resolve(specifier)).href;
+  } catch {
+    return import.meta.resolve(specifier);
+  }
 }

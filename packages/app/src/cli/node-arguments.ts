@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { textOf } from '../errors.js';
 import type { NodeOptions } from '../node/options.js';
 import { Flags, usage } from './flags.js';
+import { PARTS_HELP, PARTS_OPTIONS, partsOf } from './node-parts.js';
 
 /** A line that was understood. */
 export interface NodeArguments {
@@ -32,6 +33,7 @@ export const NODE_HELP: string = `\
   --cluster NAME    name of the cluster (default: ${CLUSTER})
   --secret-file F   file with the secret that lets nodes in, the same on all;
                     needed to listen where other machines reach
+${PARTS_HELP}
   --folder FOLDER   what this node keeps over restarts (default: nodes/ID)
   --workers N       worker threads, 1 to ${WORKERS_MAX} (default: one for each CPU)
   --config FILE     JSON with any of these by name; the line comes before it
@@ -46,6 +48,7 @@ const OPTIONS = {
   expect: { type: 'string' },
   cluster: { type: 'string' },
   'secret-file': { type: 'string' },
+  ...PARTS_OPTIONS,
   folder: { type: 'string' },
   workers: { type: 'string' },
   config: { type: 'string' },
@@ -91,6 +94,7 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
   if (id === '' && !help) throw usage('node needs --id, a name of its own in the cluster');
   const workers = integer('workers', WORKERS_MAX);
   const secretFile = text('secret-file');
+  const listen = text('listen') ?? LISTEN;
   const publicAddress = text('public');
   const module = script === undefined ? undefined : resolve(script);
   return {
@@ -99,7 +103,8 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
     options: {
       id,
       cluster: text('cluster') ?? CLUSTER,
-      listen: text('listen') ?? LISTEN,
+      listen,
+      ...partsOf(text, listen),
       ...(publicAddress !== undefined && { publicAddress }),
       seeds: (text('join') ?? '').split(',').filter((address) => address !== ''),
       bootstrap: expect === undefined ? isFounder : { expect },

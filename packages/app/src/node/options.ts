@@ -1,7 +1,11 @@
 /** What makes a node of a cluster: plain data, so that the control thread can be given it. */
 import type { ActorSystemOptions } from '@ganglion/actors';
 
-import { AppError } from '../errors.js';
+import { seeds } from './discovery.js';
+import { requirePart } from './part.js';
+import type { NodePart } from './part.js';
+import { invalid, requireKnown } from './refusals.js';
+import { transportFor } from './transport.js';
 
 /** How `createNode` makes a node. */
 export interface NodeOptions {
@@ -41,37 +45,51 @@ export interface NodeOptions {
    * same program on all of them.
    */
   readonly root: string;
+  /** @default the one that `listen` asks for, with `secretFile` */
+  readonly transport?: NodePart<'transport'>;
+  /** @default `seeds` */
+  readonly discovery?: NodePart<'discovery'>;
+  /** @default `swim()` */
+  readonly membership?: NodePart<'membership'>;
+  /** @default `raft()` */
+  readonly consensus?: NodePart<'consensus'>;
+  /** @default the node reports no devices */
+  readonly gpu?: NodePart<'gpu'>;
   /** Options of the actor system. */
   readonly system?: Omit<ActorSystemOptions, 'clusterData'>;
 }
 
 /** What the control thread needs of them. */
-export type NodePlace = Required<Omit<NodeOptions, 'system' | 'secretFile' | 'publicAddress'>> &
-  Pick<NodeOptions, 'secretFile' | 'publicAddress'>;
+export type NodePlace = Omit<NodeOptions, 'system' | 'secretFile' | 'seeds'> &
+  Required<Pick<NodeOptions, 'bootstrap' | 'transport' | 'discovery'>>;
 
-const KEYS: readonly string[] = [
-  'id', 'cluster', 'listen', 'publicAddress', 'seeds', 'bootstrap', 'secretFile', 'folder', 'root',
-  'system',
-];
 const TEXTS = ['id', 'cluster', 'listen', 'folder', 'root'] as const;
-
-function invalid(message: string): AppError {
-  return new AppError('APP_OPTION_INVALID', message);
-}
+const PARTS = ['transport', 'discovery', 'membership', 'consensus', 'gpu'] as const;
+const KEYS = [...TEXTS, 'publicAddress', 'seeds', 'bootstrap', 'secretFile', ...PARTS, 'system'];
 
 /**
  * Only that everything is there; what it means is checked by the layers that use it.
  * @throws AppError APP_OPTION_INVALID
  */
 export function placeOf(options: NodeOptions): NodePlace {
-  for (const key of Object.keys(options)) {
-    if (KEYS.includes(key)) continue;
-    throw invalid(`a node has no option ${key}; known are ${KEYS.join(', ')}`);
-  }
+  requireKnown('a node', options, KEYS);
   for (const name of TEXTS) {
     const text: unknown = options[name];
     if (typeof text !== 'string' || text === '') throw invalid(`a node needs the option ${name}`);
   }
-  const { system: _, ...place } = options;
-  return { seeds: [], bootstrap: false, ...place };
+  if (options.id === 'leastLoaded') throw invalid('leastLoaded is a placement, and no id');
+  for (const kind of PARTS) if (options[kind] !== undefined) requirePart(kind, options[kind]);
+  const { system: _, secretFile, seeds: addresses = [], ...place } = options;
+  if (place.transport !== undefined && secretFile !== undefined) {
+    throw invalid('transport and secretFile were both given: give the file to the transport');
+  }
+  if (place.discovery !== undefined && addresses.length > 0) {
+    throw invalid('discovery and seeds were both given');
+  }
+  return {
+    bootstrap: false,
+    ...place,
+    transport: place.transport ?? transportFor(place.listen, { secretFile }),
+    discovery: place.discovery ?? seeds(addresses),
+  };
 }

@@ -6,8 +6,12 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import { parseNodeArguments } from '../cli/node-arguments.js';
 import { placeOf } from './options.js';
-import type { NodeOptions } from './options.js';
-import { transportOf } from './transport.js';
+import type { NodeOptions, NodePlace } from './options.js';
+import { makePart } from './part.js';
+import type { PartContext } from './part.js';
+
+const transportOf = ({ transport, listen, publicAddress = listen }: NodePlace) =>
+  makePart(transport, { listen, publicAddress } as PartContext);
 
 let folder = '';
 beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'ganglion-secret-'))));

@@ -1,40 +1,30 @@
-/** The transport that a node's address asks for, and who may use it. */
-import { readFile } from 'node:fs/promises';
+/** Transports as parts of a node, and who may use them. */
 import { isIPv4 } from 'node:net';
 
-import { sharedSecret, tcpTransport, unixTransport, wsTransport } from '@ganglion/runtime';
-import type { Security, Transport } from '@ganglion/runtime';
+import {
+  mutualTls, sharedSecret, tcpTransport, unixTransport, wsTransport,
+} from '@ganglion/runtime';
+import type { SecuredTransportOptions, SocketTransportOptions } from '@ganglion/runtime';
 
-import { AppError, textOf } from '../errors.js';
-import type { NodePlace } from './options.js';
+import { readCredential, readTls } from './credentials.js';
+import type { TlsFiles } from './credentials.js';
+import { nodePart } from './part.js';
+import type { NodePart, PartContext, PartFactory } from './part.js';
+import { invalid } from './refusals.js';
 
-type Create = (security: Security | undefined) => Transport;
-
-const unix: Create = (security) => {
-  if (security === undefined) return unixTransport();
-  throw invalid('a Unix socket takes no secret: who may write to its file may connect');
-};
-const tcp: Create = (security) => tcpTransport(security && { security });
-const ws: Create = (security) => wsTransport(security && { security });
-
-const TRANSPORTS: ReadonlyMap<string, Create> =
-  new Map([['tcp:', tcp], ['unix:', unix], ['ws:', ws], ['wss:', ws]]);
+/** A node that other machines reach needs one of the two credentials. */
+export interface TransportPartOptions extends SocketTransportOptions {
+  /** As in `NodeOptions`. */
+  readonly secretFile?: string | undefined;
+  /** Lets in whoever has a certificate of the authority, which must sign for no other purpose. */
+  readonly tls?: TlsFiles | undefined;
+}
 
 const ALL_ADDRESSES: ReadonlySet<string> = new Set(['0.0.0.0', '[::]']);
 
-function invalid(message: string): AppError {
-  return new AppError('APP_OPTION_INVALID', message);
-}
-
-async function securityOf(file: string | undefined): Promise<Security | undefined> {
-  if (file === undefined) return undefined;
-  let secret: string;
-  try {
-    secret = await readFile(file, 'utf8');
-  } catch (error) {
-    throw invalid(`the secret file cannot be read: ${textOf(error)}`);
-  }
-  return sharedSecret(secret.trim());
+/** Such as `tcp`; empty if there is none. */
+export function schemeOf(address: string): string {
+  return /^([a-z]+):/.exec(address)?.[1] ?? '';
 }
 
 function hostOf(address: string): string {
@@ -48,22 +38,51 @@ function isLocal(address: string): boolean {
   return host === 'localhost' || host === '[::1]' || (isIPv4(host) && host.startsWith('127.'));
 }
 
-/** @throws AppError APP_OPTION_INVALID; RuntimeError RUNTIME_OPTION_INVALID for a short secret */
-export async function transportOf(place: NodePlace): Promise<Transport> {
-  const { listen, publicAddress = listen, secretFile } = place;
-  const scheme = /^[a-z]+:/.exec(listen)?.[0] ?? '';
-  const create = TRANSPORTS.get(scheme);
-  if (create === undefined) {
-    const known = [...TRANSPORTS.keys()].join(', ');
-    throw invalid(`listen is ${listen}, it must begin with one of ${known}`);
+async function secured(
+  { secretFile, tls, ...limits }: TransportPartOptions,
+  { listen, publicAddress }: PartContext,
+): Promise<SecuredTransportOptions> {
+  if (secretFile !== undefined && tls !== undefined) {
+    throw invalid('a secret file and certificates were both given');
   }
-  const security = await securityOf(secretFile);
+  const security = secretFile === undefined
+    ? tls && mutualTls(await readTls(tls))
+    : sharedSecret(await readCredential('secret', secretFile));
   if (security === undefined && !isLocal(listen)) {
-    throw invalid(`other machines reach ${listen}, so the node needs a secret file`);
+    throw invalid(
+      `other machines reach ${listen}, so the node needs a secret file or certificates`);
   }
-  if (!publicAddress.startsWith(scheme) || ALL_ADDRESSES.has(hostOf(publicAddress))) {
+  if (schemeOf(publicAddress) !== schemeOf(listen) || ALL_ADDRESSES.has(hostOf(publicAddress))) {
     throw invalid(`other nodes cannot reach this one at ${publicAddress}: ` +
-      `it needs a public address with ${scheme} and one host`);
+      `it needs a public address with ${schemeOf(listen)}: and one host`);
   }
-  return create(security);
+  return { ...limits, ...(security && { security }) };
+}
+
+/** For `tcp://host:port`. */
+export const tcp: PartFactory<'transport', TransportPartOptions> = nodePart(
+  'transport', import.meta.url, 'tcp',
+  async (options, node) => tcpTransport(await secured(options, node)));
+
+/** For `ws://host:port`, with a credential `wss://host:port`. */
+export const ws: PartFactory<'transport', TransportPartOptions> = nodePart(
+  'transport', import.meta.url, 'ws',
+  async (options, node) => wsTransport(await secured(options, node)));
+
+/** For `unix:/path`. */
+export const unix: PartFactory<'transport', SocketTransportOptions> = nodePart(
+  'transport', import.meta.url, 'unix', async (options, node) => {
+    const { security, ...limits } = await secured(options, node);
+    if (security === undefined) return unixTransport(limits);
+    throw invalid('a Unix socket takes no secret: who may write to its file may connect');
+  });
+
+const BY_SCHEME = new Map([['tcp', tcp], ['unix', unix], ['ws', ws], ['wss', ws]]);
+
+/** The transport that an address asks for. @throws AppError APP_OPTION_INVALID */
+export function transportFor(listen: string, options: TransportPartOptions): NodePart<'transport'> {
+  const part = BY_SCHEME.get(schemeOf(listen));
+  if (part !== undefined) return part(options);
+  const known = [...BY_SCHEME.keys()].map((scheme) => `${scheme}:`).join(', ');
+  throw invalid(`listen is ${listen}, it must begin with one of ${known}`);
 }

@@ -1,7 +1,4 @@
 /** Chooses what a run computes on, before any thread is started. */
-import { createRequire } from 'node:module';
-import { pathToFileURL } from 'node:url';
-
 import type { GpuInfo } from '@ganglion/distribution/contract';
 import { canRunWasm } from '@ganglion/gpu';
 import { createAllocator, createHostArena } from '@ganglion/memory';
@@ -9,7 +6,7 @@ import { createAllocator, createHostArena } from '@ganglion/memory';
 import { DEFAULT_NATIVE, DRIVERS, isDriver } from '../drivers.js';
 import type { DriverName } from '../drivers.js';
 import { AppError, textOf } from '../errors.js';
-import { loadKernels } from '../native-module.js';
+import { loadKernels, resolveModule } from '../native-module.js';
 
 /** How a device is asked for. */
 export interface DeviceRequest {
@@ -156,14 +153,4 @@ function plain(threads: number, note: string | undefined): ChosenDevice {
 /** Whether kernels are there and refuse what the environment asks of them. */
 function isChoice(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'NATIVE_LEVEL_UNKNOWN';
-}
-
-/** URL of a module as seen from `from`, or else from this package. */
-function resolveModule(specifier: string, from: string): string {
-  if (/^(file|data|node):/.test(specifier)) return specifier;
-  try {
-    return pathToFileURL(createRequire(from).resolve(specifier)).href;
-  } catch {
-    return import.meta.resolve(specifier);
-  }
 }

@@ -1,0 +1,52 @@
+/** Who decides for a cluster, as parts. All its nodes have the same. */
+import { etcd as connect, etcdDefaults } from '@ganglion/distribution';
+import type { ClusterOptions, EtcdTls } from '@ganglion/distribution';
+
+import { readCredential } from './credentials.js';
+import type { TlsFiles } from './credentials.js';
+import { nodePart } from './part.js';
+import type { PartFactory } from './part.js';
+import { requireKnown } from './refusals.js';
+
+/** As `joinCluster` has them. */
+export type RaftPartOptions = Pick<ClusterOptions, 'votersMax' | 'compaction'>;
+
+/** As `EtcdOptions`. The keys of a cluster are below `prefix` and the cluster's id. */
+export interface EtcdPartOptions extends Partial<typeof etcdDefaults> {
+  readonly endpoints: readonly string[];
+  readonly tls?: Partial<TlsFiles>;
+  readonly user?: string;
+  readonly passwordFile?: string;
+}
+
+/** The nodes themselves. */
+export const raft: PartFactory<'consensus', RaftPartOptions> =
+  nodePart('consensus', import.meta.url, 'raft', (options) => {
+    requireKnown('raft', options, ['votersMax', 'compaction']);
+    return options;
+  });
+
+async function tlsOf(files: Partial<TlsFiles>): Promise<EtcdTls> {
+  requireKnown('tls', files, ['certificateFile', 'keyFile', 'authorityFile']);
+  const { certificateFile, keyFile, authorityFile } = files;
+  return {
+    ...(certificateFile && { cert: await readCredential('certificate', certificateFile) }),
+    ...(keyFile && { key: await readCredential('key', keyFile) }),
+    ...(authorityFile && { ca: await readCredential('authority', authorityFile) }),
+  };
+}
+
+/** An etcd cluster. */
+export const etcd: PartFactory<'consensus', EtcdPartOptions> =
+  nodePart('consensus', import.meta.url, 'etcd', async (options, { clock, timers }) => {
+    const { prefix = etcdDefaults.prefix, tls, passwordFile, ...rest } = options;
+    const access = {
+      ...(tls && { tls: await tlsOf(tls) }),
+      ...(passwordFile && { password: await readCredential('password', passwordFile) }),
+    };
+    return {
+      consensus: ({ id, cluster, founders }) => connect({
+        ...rest, ...access, id, founders, clock, timers, prefix: `${prefix}/${cluster}`,
+      }),
+    };
+  });

@@ -1,0 +1,33 @@
+/** Secrets are named by their files, and read on the thread that uses them. */
+import { readFile } from 'node:fs/promises';
+
+import type { MutualTlsOptions } from '@ganglion/runtime';
+
+import { invalid } from './refusals.js';
+
+/** Files of PEM texts. */
+export interface TlsFiles {
+  readonly certificateFile: string;
+  readonly keyFile: string;
+  /** The certificate of who has signed those of the other ends. */
+  readonly authorityFile: string;
+}
+
+/** Without the white space at its ends. @throws AppError APP_OPTION_INVALID */
+export async function readCredential(what: string, file: string): Promise<string> {
+  try {
+    return (await readFile(file, 'utf8')).trim();
+  } catch (error) {
+    // Node's message quotes the name, which may be the secret itself by mistake.
+    throw invalid(`the ${what} file cannot be read: ${(error as NodeJS.ErrnoException).code}`);
+  }
+}
+
+/** @throws AppError APP_OPTION_INVALID */
+export async function readTls(files: TlsFiles): Promise<MutualTlsOptions> {
+  return {
+    certificate: await readCredential('certificate', files.certificateFile),
+    key: await readCredential('key', files.keyFile),
+    authority: await readCredential('authority', files.authorityFile),
+  };
+}

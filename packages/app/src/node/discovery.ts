@@ -1,0 +1,25 @@
+/** Where a node looks for others, as parts. */
+import { dns as byName, seedFile as inFile, seeds as inList } from '@ganglion/distribution';
+
+import { nodePart } from './part.js';
+import type { PartFactory } from './part.js';
+import { requireKnown } from './refusals.js';
+import { schemeOf } from './transport.js';
+
+/** A fixed list of addresses. */
+export const seeds: PartFactory<'discovery', readonly string[]> =
+  nodePart('discovery', import.meta.url, 'seeds', inList);
+
+/** All addresses of a name, with the scheme of this node's own. */
+export const dns: PartFactory<'discovery', { readonly host: string; readonly port: number }> =
+  nodePart('discovery', import.meta.url, 'dns', (options, { listen }) => {
+    requireKnown('dns', options, ['host', 'port']);
+    return byName(options.host, options.port, { protocol: schemeOf(listen) });
+  });
+
+/** One address a line. The file may change at any time. */
+export const seedFile: PartFactory<'discovery', { readonly path: string }> =
+  nodePart('discovery', import.meta.url, 'seedFile', (options) => {
+    requireKnown('seedFile', options, ['path']);
+    return inFile(options.path);
+  });

@@ -1,0 +1,36 @@
+/** The devices that a node tells its cluster of, as a part. */
+import type { DriverName } from '../drivers.js';
+import { AppError, textOf } from '../errors.js';
+import { loadDriver, resolveModule } from '../native-module.js';
+import { nodePart } from './part.js';
+import type { PartFactory } from './part.js';
+import { requireKnown } from './refusals.js';
+
+/** Where devices are looked for. */
+export interface GpusOptions {
+  /** Drivers of the native addon. One that finds no device refuses the node. */
+  readonly backends: readonly Exclude<DriverName, 'metal'>[];
+  /** The addon's module, as seen from the node's `root`. @default '@ganglion/native' */
+  readonly native?: string;
+}
+
+/** All devices of these backends. Their drivers do not say how busy they are. */
+export const gpus: PartFactory<'gpu', GpusOptions> =
+  nodePart('gpu', import.meta.url, 'gpus', async (options, { root }) => {
+    requireKnown('gpus', options, ['backends', 'native']);
+    // Here, so that a node without devices imports no backend.
+    const { gpusOf } = await import('@ganglion/gpu');
+    const { DEFAULT_NATIVE } = await import('../drivers.js');
+    const found = await Promise.all(options.backends.map(async (name) => {
+      try {
+        const module = resolveModule(options.native ?? DEFAULT_NATIVE, root);
+        const devices = gpusOf({ [name]: await loadDriver(module, name) });
+        if (devices.length === 0) throw new RangeError('its driver finds none');
+        return devices;
+      } catch (cause) {
+        const message = `the node has no device of ${name}: ${textOf(cause)}`;
+        throw new AppError('APP_DEVICE_UNAVAILABLE', message, { cause });
+      }
+    }));
+    return { gpus: found.flat() };
+  });

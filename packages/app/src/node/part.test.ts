@@ -1,0 +1,70 @@
+import { swimPresets } from '@ganglion/distribution';
+import { expect, it } from 'vitest';
+
+import { parseNodeArguments } from '../cli/node-arguments.js';
+import { dns, etcd, gpus, phiAccrual, raft, seedFile, swim, tcp } from './index.js';
+import { placeOf } from './options.js';
+import { makePart } from './part.js';
+import type { NodePart, PartContext, PartProducts } from './part.js';
+
+const NODE = { id: 'a', cluster: 'c', folder: 'f', root: 'file:///r/', listen: 'tcp://[::1]:1' };
+const CONTEXT = { root: NODE.root, listen: NODE.listen, publicAddress: NODE.listen } as PartContext;
+const tls = { certificateFile: 'c', keyFile: 'k', authorityFile: 'a' };
+const native = `data:text/javascript,${encodeURIComponent(`export const native = () => ({
+  cuda: { open() {}, devices: () => [{ name: 'one', driver: '1', memoryBytes: 8 }] },
+  rocm: { open() {}, devices: () => [] },
+})`)}`;
+
+const parse = (...flags: string[]) => parseNodeArguments(['node', '--id=a', ...flags]).options;
+
+it('membership has the timings of its network, its own, and its detector', async () => {
+  const part = swim({ network: 'wan', gossipFanout: 9, detector: phiAccrual({ pauseMs: 0 }) });
+  const { detector: create, ...timings } = await makePart(part, CONTEXT);
+  expect(timings).toEqual({ ...swimPresets.wan, gossipFanout: 9 });
+  const detector = create?.();
+  detector?.heartbeat(0);
+  expect(detector?.silent(3_000)).toBe(true);
+});
+
+it('discovery by name gives addresses with the scheme of the node', async () => {
+  const discovery = await makePart(dns({ host: '127.0.0.1', port: 7 }), CONTEXT);
+  expect(await discovery.find()).toEqual(['tcp://127.0.0.1:7']);
+});
+
+it('devices are those that the drivers find', async () => {
+  expect(await makePart(gpus({ backends: ['cuda'], native }), CONTEXT))
+    .toEqual({ gpus: [{ backend: 'cuda', name: 'one', driver: '1', memoryBytes: 8 }] });
+});
+
+it.each<[string | RegExp, NodePart<keyof PartProducts>]>([
+  ['no device of rocm: its driver finds none', gpus({ backends: ['rocm'], native })],
+  ['were both given', tcp({ tls, secretFile: 's' })],
+  [/^the certificate file cannot be read: ENOENT$/, tcp({ tls })],
+  ['threshold is 0', swim({ detector: phiAccrual({ threshold: 0 }) })],
+  ['network is moon', swim({ network: 'moon' as never })],
+  ['raft has no option voters', raft({ voters: 3 } as never)],
+  ['exports no transport under the name quic', { ...tcp(), name: 'quic' }],
+])('a part is refused: %s', async (text, part) => {
+  await expect(makePart(part, CONTEXT)).rejects.toThrow(text);
+});
+
+it('what cannot be a node is refused before a thread starts', () => {
+  expect(() => placeOf({ ...NODE, transport: raft() as never })).toThrow('must be a part');
+  expect(() => placeOf({ ...NODE, transport: tcp(), secretFile: 's' })).toThrow('both given');
+  expect(() => placeOf({ ...NODE, id: 'leastLoaded' })).toThrow('is a placement');
+  expect(() => swim({ detector: phiAccrual as never })).toThrow('must be plain data');
+});
+
+it('the command line chooses parts', () => {
+  expect(parse('--tls=c,k,a', '--dns=shop:7', '--network=wan', '--etcd=x,y', '--gpus=cuda'))
+    .toMatchObject({
+      transport: tcp({ tls }),
+      discovery: dns({ host: 'shop', port: 7 }),
+      membership: swim({ network: 'wan' }),
+      consensus: etcd({ endpoints: ['x', 'y'] }),
+      gpu: gpus({ backends: ['cuda'] }),
+    });
+  expect(parse('--seed-file=s').discovery).toEqual(seedFile({ path: 's' }));
+  expect(() => parse('--dns=shop:7', '--seed-file=s')).toThrow('were both given');
+  expect(() => parse('--tls=c,k')).toThrow('takes three files');
+});

@@ -1,0 +1,13 @@
+/** How a node and its parts refuse options. */
+import { AppError } from '../errors.js';
+
+export function invalid(message: string): AppError {
+  return new AppError('APP_OPTION_INVALID', message);
+}
+
+/** @throws AppError APP_OPTION_INVALID */
+export function requireKnown(whose: string, options: object, known: readonly string[]): void {
+  const key = Object.keys(options).find((each) => !known.includes(each));
+  if (key === undefined) return;
+  throw invalid(`${whose} has no option ${key}; known are ${known.join(', ')}`);
+}

@@ -1,10 +1,12 @@
 /** How an ask begins: its place in the table, the slot of its reply (REPLY-1), its request. */
 import type { AskOptions } from './contract/messages.js';
-import { MessageSlot, ThreadBlock } from './layouts.js';
+import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { CONTROL_THREAD } from './phases.js';
 import type { CompiledMessage } from './program.js';
 import type { ActorThread } from './thread.js';
 
 const SLOT_WORDS = MessageSlot.size / 4;
+const OWNER = ActorBlock.word.owner;
 const ASK_THREAD = MessageSlot.plain.askThread;
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 
@@ -26,10 +28,14 @@ export type Asking = (
 ) => Promise<unknown>;
 
 /** One thread's. A closure, so that the memory is a constant of its code. */
-export function createAsking({ words, doubles, mail, asks, askTimeoutMs }: ActorThread): Asking {
+export function createAsking(thread: ActorThread): Asking {
+  const { words, doubles, mail, asks, askTimeoutMs, clock } = thread;
   const lastTicket = mail.threadBlock + ThreadBlock.word.lastTicket;
   return (low, high, message, payload, options) => new Promise((resolve, reject) => {
     const timeoutMs = (options as AskOptions | undefined)?.timeoutMs ?? askTimeoutMs;
+    // By the time from before a long turn, an ask for another node would have none left (ASKED-3).
+    if (words[thread.blockOf(low) + OWNER] === CONTROL_THREAD && thread.coarseMs !== 0)
+      thread.coarseMs = clock.monotonicMs();
     const ticket = asks.enter(low, message, timeoutMs, resolve, reject);
     words[lastTicket] = ticket;
     let replySlot = 0;

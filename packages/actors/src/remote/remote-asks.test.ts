@@ -59,3 +59,15 @@ test('INCOMING-3: an ask that is passed on takes the rest of its time along', as
   await system.settle();
   expect(link.last(FrameKind.ask)).toMatchObject({ ...far(7), fromLow: 800 });
 });
+
+test('ASKED-3: an ask at the end of a long turn has all its time', async () => {
+  const node = near();
+  const { link, system } = node;
+  const total = await standIn(node, 7);
+  await system.time.run(1);
+  system.workers[0]?.scheduler.clock.look();
+  await system.time.run(300);
+  void system.on(0, total).ask.get({ timeoutMs: 200 }).catch(textOf);
+  await system.settle();
+  expect(link.last(FrameKind.ask)).toMatchObject({ fromLow: 200 });
+});

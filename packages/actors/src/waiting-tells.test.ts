@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { actor } from './behaviour.js';
 import type { ActorRef } from './contract/ref.js';
 import { ActorsError, textOf } from './errors.js';
+import { fillHeap } from './fixtures/near-node.js';
 import { ref, reply, u32, value } from './kinds.js';
 import { MAX_PENDING_ASKS } from './limits.js';
 import { Signal } from './phases.js';
@@ -275,4 +276,25 @@ test('WAITING-3: what waits is a copy, of fields and of values', async () => {
   await after(system, 16);
   expect(seen.slice(4).toSorted()).toEqual([50, 51, 52]);
   expect(kept.slice(-2)).toEqual([[8, 9], [1, 2]]);
+});
+
+test('a turn in which a tell begins to wait stays the sender of what follows', async () => {
+  const back: string[] = [];
+  const Sender = actor(import.meta.url, 'Sender', {
+    state: {},
+    messages: { send: { to: ref<typeof Keeper>() } },
+    receive: {
+      send: (self, { to }) => {
+        void to.tellWait.keep(new Uint8Array(2_000)).catch(textOf);
+        to.tell.keep(0);
+        self.exit(to, 'killed');
+      },
+    },
+    returned: (_self, { message }) => void back.push(message),
+  });
+  const system = steppedSystem({ behaviours: [Sender, Keeper] });
+  system.spawn(0, Sender).tell.send({ to: system.spawn(1, Keeper) });
+  fillHeap(system);
+  await system.settle();
+  expect(back).toEqual(['keep']);
 });

@@ -245,6 +245,7 @@ export class WaitingTells {
   /** True if the waiter is settled. */
   #attempt(waiter: Waiter): boolean {
     const { mail } = this.#thread;
+    const { fromLow, fromHigh } = mail.stamp;
     mail.stamp.setFrom(waiter.fromLow, waiter.fromHigh);
     try {
       if (!hasRoom(waiter.send)) return false;
@@ -253,7 +254,7 @@ export class WaitingTells {
     } catch (error) {
       waiter.reject(error);
     } finally {
-      mail.stamp.setFrom(0, 0);
+      mail.stamp.setFrom(fromLow, fromHigh);
     }
     return true;
   }

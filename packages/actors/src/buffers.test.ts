@@ -169,3 +169,14 @@ test('what is no buffer, or no place for one, is refused', async () => {
     expect.stringContaining('which no timer sends'), expect.stringContaining('has shared state'),
   ]);
 });
+
+test('a tellWait with a buffer waits for a slot', async () => {
+  const { system, near, expectNothingLeft } = await stage({ slots: 256 });
+  const block = filled(system, 10, 1);
+  const others = Array.from({ length: 255 }, () => system.allocate(1));
+  const sent = near.tellWait.weigh({ times: 1, block });
+  for (const other of others) other.free();
+  await Promise.all([sent, system.time.run(2)]);
+  expect(await settled(system, near.ask.total())).toBe(10);
+  await expectNothingLeft();
+});

@@ -14,7 +14,7 @@ import { ActorsError } from './errors.js';
 import { isThenable } from './generated/dispatch.js';
 import type { Opener } from './generated/senders.js';
 import { MessageSlot } from './layouts.js';
-import { withBytes } from './scoped-bytes.js';
+import { requireSynchronous, withBytes } from './scoped-bytes.js';
 import type { ActorThread } from './thread.js';
 import { blockIn, nameBlock, payloadBytes, takeBlock } from './value-message.js';
 
@@ -54,6 +54,7 @@ class BufferHandle implements OwnedBuffer {
   write(change: (bytes: Uint8Array) => unknown): void {
     if (this.#thread.heap.isShared(this.#block()))
       throw new ActorsError('ACTORS_BUFFER_BUSY', `${this.#name} is shared, and can only be read`);
+    requireSynchronous(change);
     // `fill` and its kin return their view, which is dropped here.
     void this.read((bytes) => {
       const result = change(bytes);
@@ -104,6 +105,14 @@ class BufferHandle implements OwnedBuffer {
     this.end(fate);
   }
 
+  /** Gives up its slot with the block in it; 0, and nothing done, if that is a message's. */
+  vacate(fate: string): number {
+    if (this.#owner === -this.#slot) return 0;
+    this.#fate = fate;
+    this.#thread.buffers.forget(this.#owner, this.#slot);
+    return this.#slot;
+  }
+
   /** What is in a message's own slot stays there: it may go back to its sender. */
   end(fate: string): void {
     this.#fate ??= fate;
@@ -146,7 +155,10 @@ export class ThreadBuffers {
   /** Moves a buffer to another owner of this thread. @param taker names that one in errors */
   move(given: unknown, owner: Owner, taker: string): OwnedBuffer {
     const handle = this.#movable(given, taker);
-    return this.make(owner, (slot) => handle.moveTo(slot, `was given to ${taker}`));
+    const fate = `was given to ${taker}`;
+    const vacant = handle.vacate(fate);
+    if (vacant !== 0) return this.#enter(owner, vacant);
+    return this.make(owner, (slot) => handle.moveTo(slot, fate));
   }
 
   /** The buffer of the message whose fields are at a word. */

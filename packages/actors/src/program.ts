@@ -139,7 +139,8 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
       handler: behaviour.code.receive[name] as DispatchedMessage['handler'],
       isValue: isValue(request),
       isLent: isValue(request) && request.isLent === true,
-      isReply: isReply(kind),
+      // Its view ends as one that can reply does (TURN-2): else it would take another's buffer.
+      isReply: isReply(kind) || layout.buffer !== undefined,
       refs: refsOf(layout),
     });
   }

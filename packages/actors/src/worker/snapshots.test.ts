@@ -5,6 +5,7 @@ import { settled } from '../fixtures/near-node.js';
 import { lastSelf, legacies, Nomad } from '../fixtures/nomad.js';
 import type { Trouble } from '../fixtures/nomad.js';
 import { inUse } from '../fixtures/porters.js';
+import { ActorBlock, SystemBlock } from '../layouts.js';
 import { steppedSystem } from '../testing/stepped.js';
 
 /** A nomad on worker 0, behind enough others for a theft. */
@@ -82,4 +83,29 @@ test.each([
 ])('half a way to move is refused: %#', (parts) => {
   expect(() => actor(import.meta.url, 'Half', { ...parts, messages: {}, receive: {} } as never))
     .toThrow('snapshot and restore go together, and with init');
+});
+
+test('a stop that was asked for between two turns is not left behind', async () => {
+  const { system, steal } = await stage('none');
+  lastSelf.self?.stop();
+  steal();
+  await system.settle();
+  expect(legacies).toEqual([['first on 0', 'second on 0']]);
+});
+
+test.each(['before', 'during'])('it stays if the system stops %s its snapshot', async (when) => {
+  const { system, steal, lines } = await stage('none');
+  vi.spyOn(system.workers[0].thread, 'stopping', 'get')
+    .mockImplementation(() => when === 'before' || inUse(system.memory).blocks > 0);
+  steal();
+  expect(await lines()).toEqual(['first on 0', 'second on 0']);
+});
+
+test('STEALING-2: it stays while it runs under a lease', async () => {
+  const { system, nomad, steal, lines } = await stage('none');
+  const { main, memory } = system;
+  main.words[memory.region.plan.sections.system.word + SystemBlock.word.fenceMs] = 10_000;
+  main.words[main.blockOf(nomad.id.index) + ActorBlock.plain.epoch] = 1;
+  steal();
+  expect(await lines()).toEqual(['first on 0', 'second on 0']);
 });

@@ -74,9 +74,14 @@ export class Starts {
     else this.#whenImported(index, [behaviour], () => this.#begin(index, block));
   }
 
+  /** True if an isolate-state actor that runs will end soon, which it must do here. */
+  isEnding(block: number): boolean {
+    return this.#thread.stopping || this.#instances.of(block).stopRequested;
+  }
+
   /**
    * Makes an actor that may move, and was taken out of the run queue, ready for its hand-over.
-   * False if it has exited by that, or stays for good: the heap has no room for its snapshot.
+   * False if it has exited by that, or stays: for good if the heap has no room for its snapshot.
    */
   depart(index: number): boolean {
     const block = this.#thread.blockOf(index);
@@ -90,30 +95,25 @@ export class Starts {
       } else this.#end(index, 'crashed', error);
       return false;
     }
+    // A snapshot takes time, in which the taker may have stopped.
+    if (this.isEnding(block)) {
+      this.#thread.mail.runQueue.push(index);
+      return false;
+    }
     this.#words[block + plain.scheduled] = 1;
     this.#instances.drop(block, IN_TRANSIT)?.retire();
     return true;
   }
 
-  /** Lets an actor go on that this worker has taken over. */
+  /** Lets an actor go on that this worker has taken over (SNAPSHOT-2). */
   arrive(index: number, block: number): void {
     if (this.#words[block + plain.instance] === IN_TRANSIT) {
-      this.#restore(index, block);
+      this.#become(index, (self) => restoreSnapshot(this.#thread, index, self), 'crashed');
       return;
     }
     const missing = missingPrograms(this.#thread, block);
     if (missing.length === 0) this.#thread.mail.runQueue.push(index);
     else this.park(index, missing);
-  }
-
-  /** SNAPSHOT-2. */
-  #restore(index: number, block: number): void {
-    const self = this.#selfAt(block);
-    try {
-      this.#become(index, self, restoreSnapshot(this.#thread, index, self), 'crashed');
-    } catch (error) {
-      this.#end(index, 'crashed', error);
-    }
   }
 
   #begin(index: number, block: number): void {
@@ -151,9 +151,9 @@ export class Starts {
   }
 
   #init(index: number, block: number, program: Program, given: unknown): void {
-    const self = this.#selfAt(block);
-    const state = asTurn(this.#thread, index, () => program.code.init?.(self, given));
-    this.#become(index, self, state, 'startFailed', () => this.#started(index, block));
+    const init = (self: ActorSelf): unknown =>
+      asTurn(this.#thread, index, () => program.code.init?.(self, given));
+    this.#become(index, init, 'startFailed', () => this.#started(index, block));
   }
 
   #selfAt(block: number): ActorSelf {
@@ -162,15 +162,15 @@ export class Starts {
     return new ActorSelf(this.#home, low, high, undefined);
   }
 
-  /** Lets an actor run when it has its state, which may be a promise of one. */
+  /** Lets an actor run when it has its state. @param make returns that, or a promise of it */
   #become(
     index: number,
-    self: ActorSelf,
-    state: unknown,
+    make: (self: ActorSelf) => unknown,
     failure: ExitReason,
     announce?: () => void,
   ): void {
     const block = this.#thread.blockOf(index);
+    const self = this.#selfAt(block);
     const activation: Activation = { kind: 'init', self, exit: undefined };
     const made = (value: unknown): void => {
       self.state = value;
@@ -180,9 +180,17 @@ export class Starts {
       if (ends !== undefined || this.#news(index)) this.#thread.mail.reschedule(index, block);
       if (ends !== undefined) this.#end(index, ends);
     };
-    const failed = (error: unknown): void => this.#end(index, failure, error);
-    if (isThenable(state)) this.#activations.hold(index, activation, state, made, failed);
-    else made(state);
+    const failed = (error: unknown): void => {
+      self.isOver = true;
+      this.#end(index, failure, error);
+    };
+    try {
+      const state = make(self);
+      if (isThenable(state)) this.#activations.hold(index, activation, state, made, failed);
+      else made(state);
+    } catch (error) {
+      failed(error);
+    }
   }
 
   #started(index: number, block: number): void {

@@ -7,6 +7,7 @@ import type { Trouble } from '../fixtures/nomad.js';
 import { inUse } from '../fixtures/porters.js';
 import { ActorBlock, SystemBlock } from '../layouts.js';
 import { steppedSystem } from '../testing/stepped.js';
+import { storeSnapshot } from './snapshots.js';
 
 /** A nomad on worker 0, behind enough others for a theft. */
 async function stage(trouble: Trouble) {
@@ -108,4 +109,33 @@ test('STEALING-2: it stays while it runs under a lease', async () => {
   main.words[main.blockOf(nomad.id.index) + ActorBlock.plain.epoch] = 1;
   steal();
   expect(await lines()).toEqual(['first on 0', 'second on 0']);
+});
+
+test('SNAPSHOT-1: the snapshot of an incarnation that ended on its way is freed', async () => {
+  const { system, nomad, steal } = await stage('none');
+  storeSnapshot(system.workers[0].thread, nomad.id.index, lastSelf.self?.state);
+  steal();
+  await system.settle();
+  expect(inUse(system.memory).blocks).toBe(0);
+});
+
+test('a snapshot that finds no room is made once', async () => {
+  const { system, steal } = await stage('huge');
+  const store = vi.spyOn(system.workers[0].thread.heap, 'store');
+  steal();
+  expect(store.mock.calls.length).toBe(1);
+});
+
+test('LIVES-4: killed while it waits for its behaviour, it is not restored', async () => {
+  const { system, nomad, steal } = await stage('none');
+  const { thread } = system.workers[1];
+  const behaviour = thread.programFor(Nomad);
+  thread.programs[behaviour] = undefined;
+  const decode = vi.spyOn(thread, 'decode');
+  steal();
+  system.exit(nomad, 'killed');
+  system.step(1);
+  await thread.importProgram(behaviour);
+  await system.settle();
+  expect([nomad.alive, decode.mock.calls.length]).toEqual([false, 0]);
 });

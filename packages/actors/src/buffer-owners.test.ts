@@ -58,16 +58,19 @@ test.each(['throws', 'rejects'])('LIVES-4: an init that %s gives the next nothin
   expect(inUse(system.memory).slots).toBe(0);
 });
 
-test('SURVEY-3: the slot that a dead worker had in hand may be a buffer elsewhere', async () => {
+test.each([
+  ['a buffer', 2], ['reserved for a reply', 1],
+])('SURVEY-3: the slot that a dead worker had in hand may be %s elsewhere', async (_, count) => {
   const lost: number[][] = [];
   const Last = actor(import.meta.url, 'Last', {
     init: () => 0,
     messages: { stop: {} },
     receive: { stop: (self) => self.stop() },
-    // Its first tell has the slot of `stop`, which the second finds free on the other worker.
+    // Its first tell has the slot of `stop`, which the other worker takes again next.
     terminate: () => {
-      for (const sizeBytes of [1, 2]) system.on(0, shelf).tell.make({ sizeBytes });
+      for (const sizeBytes of [1, 2].slice(0, count)) system.on(0, shelf).tell.make({ sizeBytes });
       system.step(1);
+      void system.on(1, shelf).ask.sums();
       const survey = new SlotSurvey(system.workers[0].thread);
       survey.begin();
       lost.push([...survey.end().empty]);
@@ -78,5 +81,5 @@ test('SURVEY-3: the slot that a dead worker had in hand may be a buffer elsewher
   system.workers[0].thread.programFor(Last);
   system.spawn(0, Last).tell.stop();
   await system.settle();
-  expect([lost, inUse(system.memory).slots]).toEqual([[[]], 2]);
+  expect([lost, inUse(system.memory).slots]).toEqual([[[]], count]);
 });

@@ -119,7 +119,7 @@ export class SlotSurvey {
     });
     for (let slot = 1; slot <= used; slot++) {
       const at = this.#base + slot * SLOT_WORDS;
-      const asked = words[at + toLow] !== 0 && words[at + askThread] === this.#thread.index;
+      const asked = words[at + toLow] !== 0 && words[at + askThread] !== 0;
       if (asked && memory.slots.isTaken(slot)) isPlaced[words[at + replySlot]] = 1;
     }
     return isPlaced;

@@ -9,6 +9,7 @@ import type { ActorTracer, TracedActor, TracedMessage } from './contract/tracing
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import { stepwiseSenders, targetsOf } from './program.js';
 import type { CompiledMessage, Program } from './program.js';
+import { ownNode } from './remote/id.js';
 import type { IdWords } from './spawn.js';
 import { ActorThread } from './thread.js';
 import type { ThreadParts } from './thread-parts.js';
@@ -96,7 +97,7 @@ export class TracedThread extends ActorThread {
       (sequenceHigh & SEQUENCE_MASK) * LOW_RANGE + (words[at + header.idSequenceLow] >>> 0);
     const life = sequenceHigh >>> LIFE_SHIFT;
     return {
-      id: `${words[at + header.idNode]}.${words[at + header.idThread]}.${life}.${sequence}`,
+      id: `${ownNode(this)}.${words[at + header.idThread]}.${life}.${sequence}`,
       message: program?.messages[words[at + header.message] & MESSAGE_MASK].name ?? 'a message',
       kind: words[at + header.askThread] === 0 ? 'tell' : 'ask',
       from: fromLow === 0 ? undefined : this.#actor(fromLow, words[at + header.fromHigh]),

@@ -8,6 +8,7 @@ import { child, supervisor } from './supervisor-spec.js';
 import { createActorSystem } from './system.js';
 import { steppedSystem } from './testing/index.js';
 import type { SteppedSystem } from './testing/index.js';
+import { steppedCluster } from './testing/stepped-cluster.js';
 import { ActorThread } from './thread.js';
 import { tracer, tracers } from './tracer.js';
 
@@ -166,4 +167,14 @@ test('ACTORS_TRACER_INVALID: no name, no function, no tracer, no export', async 
   await expect(tracers.import(Misnamed)).rejects.toThrow(
     invalid(`module ${Misnamed.module} exports no tracer under the name Elsewhere`),
   );
+});
+
+test('ACTORS-I2: the ids of two nodes differ', () => {
+  const ids: string[] = [];
+  const recorder = tracer('file:///recorder.js', 'Recorder', () => ({
+    sent: ({ id }) => ids.push(id),
+  }));
+  const cluster = steppedCluster(['a', 'b'], { behaviours: BEHAVIOURS, tracer: recorder });
+  for (const node of ['a', 'b']) cluster.system(node).spawn(0, Branch).tell.grow();
+  expect(ids).toEqual(['1.1.0.1', '2.1.0.1']);
 });

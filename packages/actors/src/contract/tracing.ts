@@ -21,8 +21,8 @@ export interface TracedActor extends ActorId {
 /** A message, as tracers see it. */
 export interface TracedMessage {
   /**
-   * No other message of the system has it (ACTORS-I2): node, thread, how many threads had that
-   * index before, and sequence.
+   * No other message of the cluster has it (ACTORS-I2): the node's number in this start, thread,
+   * how many threads had that index before, and sequence. Another node gives it a new one.
    */
   readonly id: string;
   /** Name of the message. */

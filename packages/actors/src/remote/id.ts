@@ -21,7 +21,10 @@ export function idInCluster(thread: ActorThread, low: number, high: number): Act
     const actor = Atomics.load(words, heap + StandInHeap.word.low);
     return actorId(actor, Atomics.load(words, heap + StandInHeap.word.high));
   }
-  const { system } = memory.region.plan.sections;
-  const node = Atomics.load(words, system.word + SystemBlock.word.node);
-  return actorId(low, (high & 0xffff) | (node << NODE_SHIFT));
+  return actorId(low, (high & 0xffff) | (ownNode(thread) << NODE_SHIFT));
+}
+
+/** This node's number, for which the ids in its memory have 0. Without a cluster it is 0. */
+export function ownNode({ words, memory }: ActorThread): number {
+  return Atomics.load(words, memory.region.plan.sections.system.word + SystemBlock.word.node);
 }

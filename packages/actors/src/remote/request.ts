@@ -4,11 +4,11 @@
  */
 import type { AnyBehaviour, SpawnOptions } from '../contract/behaviour.js';
 import { ActorsError } from '../errors.js';
-import { SystemBlock } from '../layouts.js';
 import { CONTROL_THREAD } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { imageOf, placeActor } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
+import { ownNode } from './id.js';
 
 /** What a stand-in asks of its node. */
 export interface ActorRequest {
@@ -120,9 +120,8 @@ function requireNode(thread: ActorThread, node: unknown): void {
 }
 
 /** @throws ActorsError ACTORS_OPTION_INVALID in a system without one */
-export function requireCluster({ words, memory }: ActorThread, what: string): void {
-  const { system } = memory.region.plan.sections;
-  if (Atomics.load(words, system.word + SystemBlock.word.node) !== 0) return;
+export function requireCluster(thread: ActorThread, what: string): void {
+  if (ownNode(thread) !== 0) return;
   const text = `${what}: this system is in no cluster (component cluster)`;
   throw new ActorsError('ACTORS_OPTION_INVALID', text);
 }

@@ -96,6 +96,11 @@ export class DeadLetters {
     words[this.#at + begun] = 0;
   }
 
+  /** Counts a message that has no slot. */
+  count(cause: DeadLetterCause): void {
+    this.#words[this.#at + waiting + CAUSES.indexOf(cause)] += 1;
+  }
+
   /** Ends a letter that does not reach its sender: it was counted before (RETURN-2). */
   drop(slot: number): void {
     this.#words[this.#releasing] = slot;

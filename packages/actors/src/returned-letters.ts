@@ -42,8 +42,8 @@ const MESSAGE_MASK = 0xffff;
 const KIND_SHIFT = 16;
 const CAUSE_SHIFT = 20;
 const CAUSE_MASK = 7;
-/** Bit of a letter's word: its payload was by reference. */
-const WITHOUT_PAYLOAD = 2 ** 24;
+/** Bit of a letter's word: its payload was by reference, or found no room. */
+export const WITHOUT_PAYLOAD: number = 2 ** 24;
 
 /** True if a slot holds a letter that is on its way back. */
 export function isLetter(thread: ActorThread, slot: number): boolean {

@@ -8,7 +8,8 @@ export interface ReturnedLetter {
   readonly message: string;
   /**
    * What was sent: the value, or an object with the fields. Undefined for a value that went by
-   * reference, and if the receiver's behaviour is not known here.
+   * reference, if the receiver's behaviour is not known here, and if it came back from another
+   * node while the heap was full.
    */
   readonly payload: unknown;
   /** The receiver, which may have ended. */

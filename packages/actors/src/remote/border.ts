@@ -49,7 +49,8 @@ const NODE_SHIFT = 16;
 /** Values without references. */
 const PLAIN = msgpackCodec();
 const NOTHING = new Uint8Array(0);
-const NO_REFS: Carried = Object.freeze({ isValue: false, refs: [] });
+/** Bytes that cross as they are. */
+export const NO_REFS: Carried = Object.freeze({ isValue: false, refs: [] });
 const ONE_REF: Carried = Object.freeze({ isValue: false, refs: [0] });
 /** Of a reference that names no actor. */
 const NO_ACTOR: IdWords = Object.freeze({ low: 0, high: 0 });

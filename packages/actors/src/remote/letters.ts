@@ -5,17 +5,20 @@
  * LETTER-1: only senders whose behaviour declares `returned` are named to the other node, so only
  *   they have a stand-in there.
  * LETTER-2: a letter is counted on the node where the message died, as every dead letter is.
+ * LETTER-3 (ACTORS-W4): without room in the heap it comes without its payload. Without a slot it
+ *   does not come, and is counted all the same.
  */
 import { indexOfId } from '../actor-id.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
+import { ActorsError } from '../errors.js';
 import { MessageSlot } from '../layouts.js';
 import { BY_REFERENCE, HOLDS_REFS, RETURNED_MESSAGE, TIMER_MESSAGE } from '../phases.js';
 import { refuseRequest } from '../reply.js';
-import { causeBits, postLetter } from '../returned-letters.js';
+import { causeBits, postLetter, WITHOUT_PAYLOAD } from '../returned-letters.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Attachments } from './attachments.js';
-import { valueOf } from './border.js';
+import { NO_REFS, valueOf } from './border.js';
 import type { Border, Carried } from './border.js';
 import { NO_CARGO } from './cargo.js';
 import type { Cargo, Entering } from './cargo.js';
@@ -138,14 +141,14 @@ export class Letters {
     const sender = this.#border.ownOf({ low: frame.fromLow, high: frame.fromHigh });
     if (sender === undefined || !thread.isAlive(sender.low, sender.high)) {
       const header = detail & LETTER_BITS;
-      const slot = this.#write({ from: NOBODY, header, index: 0, receiver: 0, payload });
+      const slot = this.#write({ from: NOBODY, header, index: 0, receiver: 0, payload }, cause);
       this.#address(slot, standIn);
       refuseRequest(thread, slot, 'ACTORS_EXITED', 'was not delivered', cause);
       return;
     }
     const header = (detail & HOLDS_REFS) | RETURNED_MESSAGE | causeBits(cause);
     const receiver = standIn.behaviour + 1;
-    const slot = this.#write({ from: standIn, header, index, receiver, payload });
+    const slot = this.#write({ from: standIn, header, index, receiver, payload }, cause);
     this.#address(slot, standIn);
     thread.letters.end(slot, cause);
     thread.mail.notices.enter(indexOfId(sender.low));
@@ -159,22 +162,34 @@ export class Letters {
   }
 
   #carried(behaviour: number, index: number, header: number): Carried {
+    if ((header & WITHOUT_PAYLOAD) !== 0) return NO_REFS;
     const message = this.#shapes.of(behaviour)?.messages[index];
     return message === undefined || message.isValue ? valueOf(header) : message;
   }
 
-  /** @throws ActorsError ACTORS_SLOTS_EXHAUSTED, ACTORS_HEAP_EXHAUSTED */
-  #write({ from, header, index, receiver, payload }: Written): number {
+  /**
+   * LETTER-3. @param cause of one that is not counted yet
+   * @throws ActorsError ACTORS_SLOTS_EXHAUSTED
+   */
+  #write(written: Written, cause?: DeadLetterCause): number {
+    const { mail, letters } = this.#thread;
+    let slot = 0;
+    try {
+      slot = mail.reserve(written.from.low);
+      this.#fill(slot, written);
+    } catch (error) {
+      if (slot === 0 && cause !== undefined) letters.count(cause);
+      if (slot === 0 || !(error instanceof ActorsError)) throw error;
+      this.#fill(slot, { ...written, header: written.header | WITHOUT_PAYLOAD, payload: NO_CARGO });
+    }
+    return slot;
+  }
+
+  /** @throws ActorsError ACTORS_HEAP_EXHAUSTED */
+  #fill(slot: number, { from, header, index, receiver, payload }: Written): void {
     const thread = this.#thread;
     const { words, mail } = thread;
-    const slot = mail.reserve(from.low);
-    let block: number;
-    try {
-      block = this.#attachments.blockFor(payload.large);
-    } catch (error) {
-      mail.release(slot);
-      throw error;
-    }
+    const block = this.#attachments.blockFor(payload.large);
     const at = thread.payloadWord(slot) - INLINE_WORD;
     mail.stamp.write(at);
     words[at + FROM_LOW] = from.low;
@@ -186,6 +201,5 @@ export class Letters {
     words[at + RECEIVER] = receiver;
     this.#cargo.write(slot, payload, block);
     if (block !== 0) this.#attachments.settle(payload.large, block, true);
-    return slot;
   }
 }

@@ -24,11 +24,18 @@ function malformed(what: string): RuntimeError {
 
 /** Writes values one after the other, and never again into memory that was taken. */
 export class ByteWriter {
-  #buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
-  #memory = this.#buffer.buffer;
-  #numbers = new DataView(this.#memory);
+  #buffer: Buffer<ArrayBuffer>;
+  #memory: ArrayBuffer;
+  #numbers: DataView;
   #start = 0;
   #at = 0;
+
+  /** @param expectedBytes so many, and a few more, fit its first buffer */
+  constructor(expectedBytes = 0) {
+    this.#buffer = Buffer.allocUnsafeSlow(expectedBytes + BUFFER_BYTES);
+    this.#memory = this.#buffer.buffer;
+    this.#numbers = new DataView(this.#memory);
+  }
 
   byte(value: number): void {
     this.#reserve(1);
@@ -331,10 +338,11 @@ export function oneOf<T extends { readonly kind: string }>(
 
 const writer = new ByteWriter();
 
-export function encode<T>(form: Form<T>, value: T): Uint8Array {
-  writer.clear();
-  form.write(writer, value);
-  return writer.take();
+/** @param to another for what is kept or large: a value keeps all that shares its buffer */
+export function encode<T>(form: Form<T>, value: T, to: ByteWriter = writer): Uint8Array {
+  to.clear();
+  form.write(to, value);
+  return to.take();
 }
 
 /** Good until anything else is encoded: for who copies it at once. */

@@ -1,7 +1,7 @@
 /** The forms of what members send each other and keep on their disks. */
 import type { Form } from '../binary.js';
 import {
-  ByteReader, bytes, count, flag, listOf, oneOf, optional, pairOf, record, text,
+  ByteReader, ByteWriter, bytes, count, encode, flag, listOf, oneOf, optional, pairOf, record, text,
 } from '../binary.js';
 import type { Packed } from '../packed.js';
 import type { Configuration, Entry, HardState, Snapshot } from './contract.js';
@@ -71,3 +71,12 @@ export const savedGroupForm: Form<SavedGroup> = record({
   length: count,
   retained: listOf(packedForm),
 });
+
+/** Of the count and the length before packed commands. */
+const PACKED_HEADER_BYTES = 12;
+
+/** Into one buffer: one that doubles on the way takes up to four times the memory. */
+export function encodeGroup(group: SavedGroup): Uint8Array {
+  const size = group.retained.reduce((sum, run) => sum + PACKED_HEADER_BYTES + run.bytes.length, 0);
+  return encode(savedGroupForm, group, new ByteWriter(size));
+}

@@ -16,7 +16,7 @@ import { attempt } from './attempt.js';
 import { Changes } from './changes.js';
 import { membersOf } from './configuration.js';
 import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js';
-import { commandForm, savedGroupForm } from './forms.js';
+import { commandForm, encodeGroup, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
 import { decodeMessage, encodeMessage } from './group-message.js';
 import type { Effect } from './group-state.js';
@@ -343,9 +343,7 @@ class RaftConsensus implements Consensus {
 
   #save(): Uint8Array {
     const { length } = this.#history;
-    return encode(savedGroupForm, {
-      state: this.#state.save(), length, retained: this.#history.retained(),
-    });
+    return encodeGroup({ state: this.#state.save(), length, retained: this.#history.retained() });
   }
 
   #restore({ index, configuration, data }: Snapshot): void {

@@ -10,7 +10,9 @@
 import assert from 'node:assert/strict';
 import type { Log, Storage } from '@ganglion/runtime/contract';
 import type { Form } from '../binary.js';
-import { count, decode, encode, encodeView, listOf, optional, record } from '../binary.js';
+import {
+  ByteWriter, count, decode, encode, encodeView, listOf, optional, record,
+} from '../binary.js';
 import { DistributionError } from '../errors.js';
 import type {
   Configuration, Entry, HardState, Ready, Snapshot, StoredState,
@@ -176,7 +178,8 @@ export class RaftStore {
     const log = await this.#storage.openLog(logName(this.#name, generation));
     this.#nextLog = log;
     await this.#write(log, { hardState: this.#hardState, entries: this.#entries });
-    const file = encode(fileForm, { log: generation, snapshot: this.#snapshot });
+    const writer = new ByteWriter(this.#snapshot.data.length);
+    const file = encode(fileForm, { log: generation, snapshot: this.#snapshot }, writer);
     await this.#storage.replace(`${this.#name}/snapshot`, file);
     const old = this.#log;
     this.#log = log;

@@ -60,6 +60,8 @@ export class Submissions {
   #batch: Batch | undefined;
   /** Its commands, packed. */
   readonly #packer = new ByteWriter();
+  /** Apart from messages, which are garbage long before the log lets go of an entry. */
+  readonly #entries = new ByteWriter();
 
   /** A batch is no larger than one command may be. */
   constructor(options: Options) {
@@ -204,7 +206,7 @@ export class Submissions {
     this.#lastTicket += 1;
     const ticket = this.#lastTicket;
     const { node, boot } = this.#session ?? NOBODY;
-    const command = encode(commandForm, { node, boot, ticket, ...content });
+    const command = encode(commandForm, { node, boot, ticket, ...content }, this.#entries);
     this.#fresh.push(command);
     this.#submissions.set(ticket, { kind: content.kind, command, sinceMs, callers, isDone: false });
   }

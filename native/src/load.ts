@@ -32,7 +32,7 @@ export interface Addon {
 }
 
 /** The program format (native/core/cpu/program.h) that this package goes with. */
-const FORMAT_VERSION = 13;
+const FORMAT_VERSION = 14;
 
 const FIX =
   'build it with `npm run build:addon -w @ganglion/native` ' +

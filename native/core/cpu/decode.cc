@@ -11,6 +11,21 @@ namespace {
 
 constexpr uint64_t kElementBytes[] = {4, 4, 1, 2, 2, 1};
 
+// Whether kernels read this operand through its strides.
+bool readsStrides(OpKind kind, int32_t operand, const Value& value) {
+  int32_t axis = value.rank - 1;
+  if (kind == OpKind::map) {
+    while (axis >= 0 && value.sizes[axis] == 1) axis--;
+    return axis < 0 || value.strides[axis] <= 1;
+  }
+  if (operand > 1 || value.rank < 2 || value.strides[axis] != 1) return false;
+  if (kind != OpKind::matmul) return kind == OpKind::batchMatmul;
+  while (--axis > 0) {
+    if (value.strides[axis - 1] != int64_t{value.strides[axis]} * value.sizes[axis]) return false;
+  }
+  return true;
+}
+
 // Reads one program. Each step returns false after it has written the message.
 class Decoder {
  public:
@@ -36,6 +51,7 @@ class Decoder {
  private:
   bool header();
   bool value(int32_t id);
+  bool strides(int32_t id, const int32_t* record);
   bool part(int32_t id);
   bool op();
   bool operands(const Form& form, uint64_t fieldsAt, Op* op);
@@ -57,6 +73,8 @@ class Decoder {
   Message* message_;
   int32_t valueCount_ = 0;
   int32_t opCount_ = 0;
+  int32_t listCount_ = 0;
+  const int32_t* lists_ = nullptr;
   int32_t index_ = 0;
   uint64_t at_ = 0;
   const char* name_ = "";
@@ -84,6 +102,12 @@ bool Decoder::header() {
   }
   at_ = kHeaderWords + static_cast<uint64_t>(valueCount_) * kValueWords;
   if (at_ > length_) return refuse(message_, "%d values do not fit the words", valueCount_);
+  listCount_ = words_[5];
+  if (listCount_ < 0 || static_cast<uint64_t>(listCount_) * kMaxRank > left()) {
+    return refuse(message_, "%d lists of strides do not fit the words", listCount_);
+  }
+  lists_ = words_ + at_;
+  at_ += static_cast<uint64_t>(listCount_) * kMaxRank;
   program_->values.assign(static_cast<size_t>(valueCount_), Value{});
   program_->ops.assign(static_cast<size_t>(opCount_), Op{});
   program_->edges.clear();
@@ -123,6 +147,7 @@ bool Decoder::value(int32_t id) {
   }
   const uint64_t width = kElementBytes[value.dtype];
   value.bytes = value.elements * width;
+  if (record[5] != 0 && !strides(id, record)) return false;
   if (offset % width != 0) {
     return refuse(message_, "value %d: byte offset %llu is not a multiple of %llu", id,
                   static_cast<unsigned long long>(offset), static_cast<unsigned long long>(width));
@@ -140,6 +165,27 @@ bool Decoder::value(int32_t id) {
   }
   value.data = memory.bytes + offset;
   value.bound = true;
+  return true;
+}
+
+bool Decoder::strides(int32_t id, const int32_t* record) {
+  Value& value = program_->values[static_cast<size_t>(id)];
+  const int32_t list = record[5];
+  if (list < 1 || list > listCount_) {
+    return refuse(message_, "value %d: list %d of strides, there are %d", id, list, listCount_);
+  }
+  if (record[0] != kPart || value.dtype != kF32 || value.elements == 0) {
+    return refuse(message_, "value %d: strides are for parts of f32 that have elements", id);
+  }
+  value.strides = lists_ + (list - 1) * kMaxRank;
+  // Below 2^61: the sum of all sizes, each less 1, is below their product.
+  uint64_t last = 0;
+  for (int32_t axis = 0; axis < value.rank; axis++) {
+    const int32_t stride = value.strides[axis];
+    if (stride < 0) return refuse(message_, "value %d: stride %d of axis %d", id, stride, axis);
+    last += static_cast<uint64_t>(stride) * (value.sizes[axis] - 1);
+  }
+  value.bytes = (last + 1) * sizeof(float);
   return true;
 }
 
@@ -232,6 +278,9 @@ bool Decoder::operands(const Form& form, uint64_t fieldsAt, Op* op) {
     const int32_t* record = words_ + kHeaderWords + static_cast<int64_t>(id) * kValueWords;
     const bool written = i >= form.operandCount - form.outputCount;
     if (written && record[0] == kPart) return refusal().because("writes value %d, a part", id);
+    if (value.strides != nullptr && !readsStrides(form.kind, i, value)) {
+      return refusal().because("cannot read value %d with its strides", id);
+    }
   }
   return true;
 }

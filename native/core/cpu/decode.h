@@ -17,7 +17,7 @@ namespace ganglion::cpu {
 
 struct Value {
   char* data = nullptr;
-  uint64_t bytes = 0;
+  uint64_t bytes = 0;  // from the first element to behind the last
   uint64_t elements = 0;
   int32_t dtype = kF32;
   int32_t rank = 0;
@@ -27,6 +27,8 @@ struct Value {
   bool computed = false;
   bool bound = false;
   uint32_t sizes[kMaxRank] = {};
+  // Among the program's words; null for a value that lies row-major.
+  const int32_t* strides = nullptr;
 
   // Of (..., N): N, and the product of the other sizes.
   int64_t columns() const { return rank > 0 ? sizes[rank - 1] : 1; }
@@ -36,7 +38,10 @@ struct Value {
     return product;
   }
 
-  // Bytes of an element, of which there is one.
+  // Of a factor.
+  int64_t rowStride() const { return strides != nullptr ? strides[rank - 2] : columns(); }
+
+  // Bytes of an element, of which there is one; not with strides.
   size_t width() const { return bytes / elements; }
 
   // Of (N, ...): the product of all sizes but the first.

@@ -20,6 +20,7 @@ bool readsByIndex(const DecodedProgram& program, const Op& map, const Value& val
     const Value& input = operand(program, map, i);
     if (!overlap(input, value)) continue;
     if (input.data != value.data || input.elements != value.elements) return false;
+    if (input.strides != nullptr) return false;
     reads = true;
   }
   return reads;

@@ -69,7 +69,7 @@ void broadcastStrides(const Value& value, int32_t rank, int64_t* strides) {
   for (int32_t axis = rank - 1; axis >= 0; axis--) {
     const int32_t own = axis - (rank - value.rank);
     const int64_t size = own >= 0 ? value.sizes[own] : 1;
-    strides[axis] = size == 1 ? 0 : step;
+    strides[axis] = size == 1 ? 0 : value.strides != nullptr ? value.strides[own] : step;
     step *= size;
   }
 }

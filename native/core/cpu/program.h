@@ -3,15 +3,20 @@
 // Owns the numbers of the format; decode.h reads it, packages/gpu/src/cpu/native-program.ts writes
 // it and its test compares every constant here with its own table.
 //
-//   header   kHeaderWords: magic, version, value count, operation count, words in all, 0, 0, 0
+//   header   kHeaderWords: magic, version, value count, operation count, words in all, count of
+//            lists of strides, 0, 0
 //   values   kValueWords each, in the order of their ids:
 //              arena   arena number, kUnbound, or kPart
 //              offset  byte offset (32 bits, unsigned) in the arena, or in the memory of `of`
 //              dtype   a DType
 //              of      value whose memory a part lies in; -1 unless arena is kPart
 //              rank    0 to kMaxRank
-//              0, 0, 0
+//              strides 0 for row-major; a part of f32 may name a list, from 1
+//              0, 0
 //              sizes   kMaxRank words, outermost first; 1 from rank on
+//   strides  lists of kMaxRank words: elements from index to index of each axis, from 0. They are
+//            for inputs of map, whose innermost stride is 0 or 1, and for factors of matmul and
+//            batchMatmul, whose last stride is 1; the rows of matmul's are evenly spaced
 //   operations, in execution order: kind, words of this operation, then the fields
 //     matmul               a, b, out, bias or -1, residual or -1, flags (MatmulFlag)
 //                          a residual has the shape of out and is added last; of f32 factors only
@@ -68,7 +73,7 @@
 namespace ganglion::cpu {
 
 inline constexpr int32_t kMagic = 0x47505247;
-inline constexpr int32_t kVersion = 13;
+inline constexpr int32_t kVersion = 14;
 inline constexpr int32_t kHeaderWords = 8;
 inline constexpr int32_t kValueWords = 16;
 inline constexpr int32_t kMaxRank = 8;

@@ -27,7 +27,7 @@ void headers() {
   refuses(words, "the words are no program: magic is 0x1");
   words[0] = kMagic;
   words[1] = kVersion + 1;
-  refuses(words, "format 14, known is 13");
+  refuses(words, "format 15, known is 14");
   words[1] = kVersion;
   words[2] = -1;
   refuses(words, "-1 values, the limit is 65536");
@@ -51,6 +51,42 @@ std::vector<int32_t> oneValue(std::initializer_list<int32_t> sizes, int32_t aren
   ProgramWords p;
   p.value(sizes, arena, offset, dtype);
   return p.words();
+}
+
+// Value 1 is a part (2, 2, 2) of 16 numbers, with strides.
+std::vector<int32_t> strided(std::vector<int32_t> list, OpKind reader) {
+  ProgramWords p;
+  const int32_t part = p.value({2, 2, 2}, kPart, 0, kF32, p.value({16}, 0, 0));
+  const int32_t b = p.value({2, 2}, 0, 64);
+  const int32_t out = p.value({2, 2, 2}, 0, 128);
+  if (reader == OpKind::map) p.map(ElementFunction::copy, {part}, out);
+  else if (reader == OpKind::matmul) p.op(reader, {part, b, out, -1, -1, 0});
+  else p.op(reader, {part, out});
+  std::vector<int32_t> words = p.words();
+  list.resize(kMaxRank);
+  words.insert(words.begin() + kHeaderWords + 4 * kValueWords, list.begin(), list.end());
+  words[4] += kMaxRank;
+  words[5] = words[kHeaderWords + kValueWords + 5] = 1;
+  return words;
+}
+
+void strides() {
+  refuses(strided({11, 4, 1}, OpKind::map), "value 1: does not lie in value 0");
+  refuses(strided({8, -4, 1}, OpKind::map), "value 1: stride -4 of axis 1");
+  refuses(strided({8, 4, 2}, OpKind::map),
+          "operation 0 (map): cannot read value 1 with its strides");
+  refuses(strided({0, 8, 1}, OpKind::matmul),
+          "operation 0 (matmul): cannot read value 1 with its strides");
+  refuses(strided({0, 0, 1}, OpKind::cast),
+          "operation 0 (cast): cannot read value 1 with its strides");
+  std::vector<int32_t> words = strided({8, 4, 1}, OpKind::matmul);
+  CHECK(ProgramFixture().runWords(words) == Outcome::done);
+  words[kHeaderWords + 5] = 1;
+  refuses(words, "value 0: strides are for parts of f32 that have elements");
+  words[kHeaderWords + 5] = 2;
+  refuses(words, "value 0: list 2 of strides, there are 1");
+  words[5] = 3;
+  refuses(words, "3 lists of strides do not fit the words");
 }
 
 void values() {
@@ -408,6 +444,7 @@ void mapRows() {
 int main() {
   headers();
   values();
+  strides();
   operations();
   dtypes();
   softmaxOperations();

@@ -1,12 +1,13 @@
 import { CompiledPrograms } from './compiled-programs.js';
-import type { Backend, DType, Program, Shape, Slot, ValueId } from './contract.js';
+import type { Backend, DType, Shape, Slot } from './contract.js';
 import { castElements, conversionOf } from './cpu/plain-cast.js';
+import type { Launch, Storage } from './eager-views.js';
+import { bindInputs, shareOutputs } from './eager-views.js';
 import { GpuError } from './errors.js';
 import { fuseMaps } from './fuse-maps.js';
 import { byteLength, checkShape, DTYPES, elementCount, formatShape } from './shape.js';
 import { createTape } from './tape.js';
 import type { Tape, Tensor } from './tensor.js';
-import { isContiguous } from './views-in-place.js';
 
 /**
  * Tensors that have their numbers at once: each `run` records a small program, compiles it if none
@@ -16,7 +17,8 @@ import { isContiguous } from './views-in-place.js';
  * EAGER-1: a tensor's numbers never change.
  * EAGER-2: a tensor lives until it is freed, its scope ends or its `Eager` is closed; then reading
  *   it is refused. A scope that throws frees all that it made.
- * EAGER-3: a run that is one reshape shares the memory of its input, until both are freed.
+ * EAGER-3: a result that is a view of an input takes no memory: it keeps all of the input's, until
+ *   both are freed.
  */
 
 /** A tensor with numbers in a backend's memory. */
@@ -47,7 +49,11 @@ export interface Eager {
     inputs: readonly [...Inputs],
     record: (tape: Tape, ...inputs: { [Key in keyof Inputs]: Tensor }) => Result,
   ): EagerOf<Result>;
-  /** A copy of the numbers: i32, u8 and bool as such, all else as f32. */
+  /**
+   * A copy of the numbers: i32, u8 and bool as such, all else as f32.
+   * @throws GpuError GPU_STALE_SLOT; GPU_OUT_OF_MEMORY for a view, bf16 or f16, which the backend
+   *   copies first
+   */
   read(tensor: EagerTensor): Float32Array | Int32Array | Uint8Array;
   /**
    * Runs `body` and frees the tensors that it made, except those that it returns: a tensor, or
@@ -69,7 +75,7 @@ export function createEager(backend: Backend): Eager {
 
 class EagerTensors implements Eager {
   readonly #backend: Backend;
-  readonly #slots = new Map<EagerTensor, Slot>();
+  readonly #storages = new Map<EagerTensor, Storage>();
   /** Tensors that have each slot. */
   readonly #holders = new Map<Slot, number>();
   readonly #compiled: CompiledPrograms;
@@ -82,7 +88,7 @@ class EagerTensors implements Eager {
   }
 
   get live(): number {
-    return this.#slots.size;
+    return this.#storages.size;
   }
 
   tensor(shape: Shape, elements: ArrayLike<number>, dtype: DType = 'f32'): EagerTensor {
@@ -103,7 +109,7 @@ class EagerTensors implements Eager {
     const numbers = arrayOf(dtype, elements.length);
     if (dtype === 'f32') numbers.set(elements);
     else castElements(elements, numbers, elements.length, conversionOf('f32', dtype));
-    this.#backend.write(this.#slotOf(made), bytesOf(numbers));
+    this.#backend.write(this.#storageOf(made).slot, bytesOf(numbers));
     return made;
   }
 
@@ -111,29 +117,27 @@ class EagerTensors implements Eager {
     inputs: readonly [...Inputs],
     record: (tape: Tape, ...inputs: { [Key in keyof Inputs]: Tensor }) => Result,
   ): EagerOf<Result> {
-    const given = inputs.map((tensor) => this.#slotOf(tensor));
+    for (const tensor of inputs) this.#storageOf(tensor);
     const tape = createTape();
     const symbols = inputs.map(({ shape, dtype }) => tape.input(shape, dtype));
     const recorded = record(tape, ...symbols as { [Key in keyof Inputs]: Tensor });
     const results = resultsOf(recorded);
     const unique = [...new Set(results)];
     for (const result of unique) tape.output(result);
-    const program = fuseMaps(tape.program());
-    const bindings: Slot[] = [];
-    symbols.forEach(({ id }, index) => (bindings[id] = given[index] as Slot)); // one for each
-    const shared = bindings[reshapedBy(program) ?? -1];
-    const made = shared === undefined
-      ? this.#launch(program, bindings, unique)
-      : unique.map(({ shape, dtype }) => this.#hold(shared, shape, dtype));
+    // Only now, as `record` may have freed one.
+    const given = new Map(symbols.map(({ id }, index) =>
+      [id, this.#storageOf(inputs[index] as EagerTensor)])); // one for each
+    const made = this.#launch(bindInputs(fuseMaps(tape.program()), given), unique);
     const found = results.map((result) => made[unique.indexOf(result)]);
     return (Array.isArray(recorded) ? found : found[0]) as EagerOf<Result>;
   }
 
   read(tensor: EagerTensor): Float32Array | Int32Array | Uint8Array {
+    const { slot, view } = this.#storageOf(tensor);
     const { shape, dtype } = tensor;
-    const slot = this.#slotOf(tensor);
-    if (dtype === 'bf16' || dtype === 'f16') {
-      return this.scope(() => this.read(this.run([tensor], (tape, a) => tape.cast(a, 'f32'))));
+    const wanted = dtype === 'bf16' || dtype === 'f16' ? 'f32' : dtype;
+    if (wanted !== dtype || view !== undefined) {
+      return this.scope(() => this.read(this.run([tensor], (tape, a) => tape.cast(a, wanted))));
     }
     const numbers = arrayOf(dtype, elementCount(shape));
     this.#backend.read(slot, bytesOf(numbers));
@@ -161,31 +165,36 @@ class EagerTensors implements Eager {
   }
 
   free(tensor: EagerTensor): void {
-    const slot = this.#slotOf(tensor);
+    const { slot } = this.#storageOf(tensor);
     const others = (this.#holders.get(slot) ?? 0) - 1;
     if (others > 0) this.#holders.set(slot, others);
     else {
       this.#backend.free(slot);
       this.#holders.delete(slot);
     }
-    this.#slots.delete(tensor);
+    this.#storages.delete(tensor);
     for (const scope of this.#scopes) scope.delete(tensor);
   }
 
   close(): void {
-    for (const tensor of this.#slots.keys()) this.free(tensor);
+    for (const tensor of this.#storages.keys()) this.free(tensor);
     this.#compiled.release();
   }
 
   /** Makes all of the results or none. */
-  #launch(program: Program, bindings: Slot[], results: readonly Tensor[]): readonly EagerTensor[] {
+  #launch(launch: Launch, results: readonly Tensor[]): readonly EagerTensor[] {
+    const [shared, program] = shareOutputs(launch);
+    const bindings = [...launch.bindings];
     const made: EagerTensor[] = [];
     try {
       for (const { id, shape, dtype } of results) {
-        const tensor = this.#make(shape, dtype);
+        const view = shared.get(id);
+        const tensor = view ? this.#hold(view, shape, dtype) : this.#make(shape, dtype);
         made.push(tensor);
-        bindings[id] = this.#slotOf(tensor);
+        if (view === undefined) bindings[id] = this.#storageOf(tensor).slot;
       }
+      const onlyViews = program.ops.every(({ kind }) => kind === 'view');
+      if (onlyViews && shared.size === results.length) return made;
       // After all memory was taken, which may release programs.
       this.#backend.launch(this.#compiled.get(program), bindings);
     } catch (error) {
@@ -198,31 +207,24 @@ class EagerTensors implements Eager {
   #make(shape: Shape, dtype: DType): EagerTensor {
     const sizeBytes = byteLength(shape, dtype);
     const slot = this.#compiled.whenShort(() => this.#backend.allocate(sizeBytes));
-    return this.#hold(slot, shape, dtype);
+    return this.#hold({ slot }, shape, dtype);
   }
 
-  #hold(slot: Slot, shape: Shape, dtype: DType): EagerTensor {
+  #hold(storage: Storage, shape: Shape, dtype: DType): EagerTensor {
+    const { slot } = storage;
     this.#holders.set(slot, (this.#holders.get(slot) ?? 0) + 1);
     const tensor = Object.freeze({ shape: Object.freeze([...shape]), dtype });
-    this.#slots.set(tensor, slot);
+    this.#storages.set(tensor, storage);
     this.#scopes.at(-1)?.add(tensor);
     return tensor;
   }
 
-  #slotOf(tensor: EagerTensor): Slot {
-    const slot = this.#slots.get(tensor);
-    if (slot !== undefined) return slot;
+  #storageOf(tensor: EagerTensor): Storage {
+    const storage = this.#storages.get(tensor);
+    if (storage !== undefined) return storage;
     const message = `the tensor ${formatShape(tensor.shape)} was freed, or is not of this Eager`;
     throw new GpuError('GPU_STALE_SLOT', message);
   }
-}
-
-/** The value to which a program gives another shape, where it does nothing else. */
-function reshapedBy({ values, ops: [op, second] }: Program): ValueId | undefined {
-  if (op?.kind !== 'view' || second !== undefined || !isContiguous(values, op)) return undefined;
-  const whole = values[op.a]?.part?.of ?? op.a;
-  const [before, after] = [whole, op.out].map((id) => elementCount(values[id]?.shape ?? []));
-  return before === after ? whole : undefined;
 }
 
 function arrayOf(dtype: DType, length: number): Float32Array | Int32Array | Uint8Array {

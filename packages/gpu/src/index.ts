@@ -50,5 +50,5 @@ export { adamwProgram, sgdProgram } from './update.js';
 export type { ParameterUpdate, Update, UpdateOptions } from './update.js';
 export { MAX_PROGRAM_OPS, MAX_PROGRAM_VALUES, validateProgram } from './validate.js';
 export type { View } from './view.js';
-export { concat, pad, reshape, slice, transpose } from './views.js';
+export { broadcastTo, concat, pad, reshape, slice, transpose } from './views.js';
 export type { PadOptions, SliceOptions, ViewTape } from './views.js';

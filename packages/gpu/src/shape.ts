@@ -106,9 +106,8 @@ export function broadcastStrides(shape: Shape, rank: number): readonly number[] 
   return strides;
 }
 
-/** For each element of `into` which one of `shape` it is, where that is broadcast. */
-export function broadcastIndex(shape: Shape, into: Shape): (index: number) => number {
-  const strides = broadcastStrides(shape, into.length);
+/** Where each element of `into` lies, by a stride for each axis. */
+export function stridedIndex(strides: Shape, into: Shape): (index: number) => number {
   return (index) => {
     let [left, found] = [index, 0];
     for (let axis = into.length - 1; axis >= 0; axis -= 1) {

@@ -1,96 +1,147 @@
-import type { Op, Program, Shape, ValueId, ValueSpec } from './contract.js';
-import { readerCounts } from './operands.js';
-import { elementCount, sameShape } from './shape.js';
-import { stridesOf } from './view.js';
+import type { DType, Op, Program, Shape, ValueId } from './contract.js';
+import type { Layout } from './layout.js';
+import { isContiguous, layoutsOf, stridesAlong } from './layout.js';
+import { operandsOf } from './operands.js';
+import { elementCount, rowsOf } from './shape.js';
+import type { StridedValue } from './strided-value.js';
+import { stridesOf, viewFields } from './view.js';
 
 /**
  * Views that are read where their elements lie, without a copy. No bits change, and values keep
  * their numbers.
  *
  * INPLACE-1: a temporary view of elements that follow each other becomes a part of its source.
- * INPLACE-2: a product of a view that exchanges the last two axes reads the source, transposed.
+ * INPLACE-2: a product reads a view in place whose rows, or whose columns, are contiguous.
+ * INPLACE-3: a map reads a view in place that has a stride from 0 for each of its axes.
+ * INPLACE-4: a view is copied once, and only if it is an output or some reader needs the copy.
  */
 
-type ViewOp = Extract<Op, { kind: 'view' }>;
-type Values = readonly ValueSpec[];
+/** What the kernels of a backend read in place. */
+export interface ViewSupport {
+  /** Others than f32 only where they are contiguous, or transposed as a whole. */
+  readonly dtypes: readonly DType[];
+  /** The largest stride along the innermost axis of a map's input. */
+  readonly mapStepMax: number;
+}
+
+type Product = Extract<Op, { kind: 'matmul' | 'batchMatmul' }>;
 
 /** @param program valid. */
-export function viewsInPlace(program: Program): Program {
+export function viewsInPlace(program: Program, support: ViewSupport): Program {
   if (!program.ops.some(({ kind }) => kind === 'view')) return program;
-  const values = [...program.values];
-  const transposes = new Map<ValueId, ValueId>();
-  const ops: Op[] = [];
-  for (const op of program.ops) {
-    if (op.kind === 'view' && specOf(values, op.out).role === 'temporary') {
-      const { shape } = specOf(values, op.out);
-      if (isContiguous(values, op)) {
-        values[op.out] = partOf(values, op.a, op.offset, shape);
-        continue;
-      }
-      if (shape.length >= 2 && hasStrides(values, op, exchanged(stridesOf(exchanged(shape))))) {
-        transposes.set(op.out, values.push(partOf(values, op.a, op.offset, exchanged(shape))) - 1);
-      }
+  const views = new Views(program, support);
+  const ops = program.ops.map((op) => views.readBy(op));
+  return withoutUnreadViews({ values: views.values(), ops });
+}
+
+class Views {
+  readonly #values: StridedValue[];
+  readonly #layouts: readonly (Layout | undefined)[];
+  readonly #support: ViewSupport;
+
+  constructor(program: Program, support: ViewSupport) {
+    const layoutOf = layoutsOf(program);
+    this.#support = support;
+    this.#values = [...program.values];
+    this.#layouts = program.values.map((_, id) => layoutOf(id));
+  }
+
+  /** INPLACE-1; a part of what has become a part is one of the whole. */
+  values(): readonly StridedValue[] {
+    return this.#values.map((value, id) => {
+      const own = this.#contiguous(id);
+      if (own !== undefined) return this.#part(own, value.shape);
+      const whole = this.#contiguous(value.part?.of ?? -1);
+      if (whole === undefined) return value;
+      const offset = whole.offset + (value.part?.offset ?? 0);
+      return { ...value, ...this.#part({ of: whole.of, offset }, value.shape) };
+    });
+  }
+
+  readBy(op: Op): Op {
+    if (op.kind === 'map') return { ...op, inputs: op.inputs.map((id) => this.#input(id)) };
+    if (op.kind === 'matmul' || op.kind === 'batchMatmul') {
+      const [a, transposeA] = this.#factor(op, op.a, op.transposeA);
+      const [b, transposeB] = this.#factor(op, op.b, op.transposeB);
+      return { ...op, a, b, transposeA, transposeB };
     }
-    ops.push(withTransposes(op, values, transposes));
+    if (op.kind !== 'view') return op;
+    const layout = this.#layouts[op.out];
+    if (layout === undefined || layout.of === (this.#spec(op.a).part?.of ?? op.a)) return op;
+    const all = [1, elementCount(this.#spec(layout.of).shape)];
+    return { ...op, ...viewFields(layout), a: this.#add({ of: layout.of, offset: 0 }, all) };
   }
-  for (const [id, { part, shape }] of values.entries()) {
-    if (part !== undefined) values[id] = partOf(values, part.of, part.offset, shape);
+
+  #input(id: ValueId): ValueId {
+    const { shape } = this.#spec(id);
+    const layout = this.#strided(id);
+    if (layout === undefined || (layout.strides.at(-1) ?? 0) > this.#support.mapStepMax) return id;
+    const strides = stridesAlong(layout, shape);
+    return strides === undefined ? id : this.#add(layout, shape, strides);
   }
-  const readers = readerCounts({ values, ops });
-  const isNeeded = (op: Op): boolean =>
-    op.kind !== 'view' || !transposes.has(op.out) || readers.has(op.out);
-  return { values, ops: ops.filter(isNeeded) };
-}
 
-/** Whether the view has elements, and they follow each other in its source. */
-export function isContiguous(values: Values, op: ViewOp): boolean {
-  return hasStrides(values, op, stridesOf(specOf(values, op.out).shape));
-}
-
-/** Whether the view has elements, and these strides lead along its result's axes in the source. */
-function hasStrides(values: Values, op: ViewOp, strides: Shape): boolean {
-  const [batch = 1, ...sample] = specOf(values, op.a).shape;
-  const { shape } = specOf(values, op.out);
-  const walked = joinedAxes([batch, ...op.sizes], [elementCount(sample), ...op.strides]);
-  return elementCount(shape) > 0 && sameShape(walked, joinedAxes(shape, strides));
-}
-
-/** Size and stride of as few axes as reach the same elements in the same order. */
-function joinedAxes(sizes: Shape, strides: Shape): Shape {
-  const axes: (readonly [size: number, stride: number])[] = [];
-  for (const [axis, size] of sizes.entries()) {
-    if (size === 1) continue;
-    const stride = strides[axis] ?? 0;
-    const outer = axes.at(-1)?.[1] === size * stride ? axes.pop() : undefined;
-    axes.push([size * (outer?.[0] ?? 1), stride]);
+  #factor({ kind }: Product, id: ValueId, transposed: boolean): readonly [ValueId, boolean] {
+    const { shape, dtype } = this.#spec(id);
+    const layout = this.#strided(id);
+    // To `matmul` all axes but the last are one.
+    const sizes = kind === 'matmul' ? rowsOf(shape) : shape;
+    const strides = layout && stridesAlong(layout, sizes);
+    if (layout === undefined || strides === undefined) return [id, transposed];
+    const [[rows, columns], [row = 0, column = 0]] = [sizes.slice(-2), strides.slice(-2)];
+    if (dtype === 'f32' && (column === 1 || columns === 1)) {
+      const leading = kind === 'matmul'
+        ? stridesOf(shape.slice(0, -1)).map((stride) => stride * row)
+        : strides.slice(0, -1);
+      return [this.#add(layout, shape, [...leading, 1]), transposed];
+    }
+    if (sizes.length < shape.length || (row !== 1 && rows !== 1)) return [id, transposed];
+    const turned = [...shape.slice(0, -2), ...shape.slice(-2).toReversed()];
+    if (shape.length === 2 && column === rows) return [this.#add(layout, turned), !transposed];
+    if (dtype !== 'f32') return [id, transposed];
+    return [this.#add(layout, turned, [...strides.slice(0, -2), column, 1]), !transposed];
   }
-  return axes.flat();
+
+  #contiguous(id: ValueId): Layout | undefined {
+    const layout = this.#layoutOf(id);
+    return layout !== undefined && isContiguous(layout) ? layout : undefined;
+  }
+
+  #strided(id: ValueId): Layout | undefined {
+    const layout = this.#layoutOf(id);
+    if (layout === undefined || isContiguous(layout)) return undefined;
+    return layout.strides.every((stride) => stride >= 0) ? layout : undefined;
+  }
+
+  #layoutOf(id: ValueId): Layout | undefined {
+    const value = this.#values[id];
+    const isSupported = value?.role === 'temporary' && this.#support.dtypes.includes(value.dtype);
+    return isSupported ? this.#layouts[id] : undefined;
+  }
+
+  #add(start: Pick<Layout, 'of' | 'offset'>, shape: Shape, strides?: Shape): ValueId {
+    return this.#values.push({ ...this.#part(start, shape), ...(strides && { strides }) }) - 1;
+  }
+
+  #part({ of, offset }: Pick<Layout, 'of' | 'offset'>, shape: Shape): StridedValue {
+    const { dtype, role } = this.#spec(of);
+    return { shape, dtype, role, part: { of, offset } };
+  }
+
+  #spec(id: ValueId): StridedValue {
+    return this.#values[id] as StridedValue; // the program is valid
+  }
 }
 
-function withTransposes(op: Op, values: Values, transposes: ReadonlyMap<ValueId, ValueId>): Op {
-  if (op.kind !== 'matmul' && op.kind !== 'batchMatmul') return op;
-  const [a, b] = [op.a, op.b].map((id) =>
-    op.kind === 'batchMatmul' || specOf(values, id).shape.length === 2
-      ? transposes.get(id)
-      : undefined);
-  return {
-    ...op,
-    ...(a !== undefined && { a, transposeA: !op.transposeA }),
-    ...(b !== undefined && { b, transposeB: !op.transposeB }),
-  };
-}
-
-/** A part of a part is one of the whole. */
-function partOf(values: Values, of: ValueId, offset: number, shape: Shape): ValueSpec {
-  const { dtype, role, part } = specOf(values, of);
-  if (part === undefined) return { shape, dtype, role, part: { of, offset } };
-  return partOf(values, part.of, part.offset + offset, shape);
-}
-
-function exchanged(shape: Shape): Shape {
-  return [...shape.slice(0, -2), ...shape.slice(-2).toReversed()];
-}
-
-function specOf(values: Values, id: ValueId): ValueSpec {
-  return values[id] as ValueSpec; // the program is valid
+/** INPLACE-4. */
+function withoutUnreadViews({ values, ops }: Program): Program {
+  const read = new Set<ValueId>();
+  const isNeeded = (id: ValueId): boolean =>
+    values[id]?.part === undefined && (values[id]?.role === 'output' || read.has(id));
+  const kept: Op[] = [];
+  for (const op of ops.toReversed()) {
+    if (op.kind === 'view' && !isNeeded(op.out)) continue;
+    for (const id of operandsOf(op).reads) read.add(values[id]?.part?.of ?? id);
+    kept.push(op);
+  }
+  return { values, ops: kept.toReversed() };
 }

@@ -1,13 +1,13 @@
 import type { Shape } from './contract.js';
 import { GpuError } from './errors.js';
 import { checkOptions } from './operand-check.js';
-import { elementCount, formatShape } from './shape.js';
+import { broadcasts, broadcastStrides, checkShape, elementCount, formatShape } from './shape.js';
 import type { Tape, Tensor, ViewOf } from './tensor.js';
 import { stridesOf } from './view.js';
 
 /**
- * The usual views of tensors. views-in-place.ts says which are no copies on the cpu; `pad` along
- * axis 0 takes three. In a segment axis 0 is the batch, and stays where it is.
+ * The usual views of tensors. views-in-place.ts says which are read in place; `pad` and `concat`
+ * copy. In a segment axis 0 is the batch, and stays where it is.
  */
 
 /** What these record with: a tape or the builder of a segment. */
@@ -48,6 +48,19 @@ export function transpose(
     strides: order.map((axis) => strides[axis] ?? 0),
   };
   return tape.view(a, view, view.sizes, first === 0 ? 'all' : 'samples');
+}
+
+/** `a` repeated along the axes of `shape` that it lacks or has of size 1. */
+export function broadcastTo(tape: Pick<Tape, 'view'>, a: Tensor, shape: Shape): Tensor {
+  checkShape(shape, 'broadcastTo');
+  if (!broadcasts(a.shape, shape)) {
+    fail(`broadcastTo: ${formatShape(a.shape)} does not fit ${formatShape(shape)}: aligned at ` +
+      'the last axis, a size is equal or 1');
+  }
+  const keepsBatch = shape.length > 0 && a.shape.at(-shape.length) === shape[0];
+  const sizes = shape.slice(keepsBatch ? 1 : 0);
+  const strides = broadcastStrides(a.shape, shape.length).slice(keepsBatch ? 1 : 0);
+  return tape.view(a, { offset: 0, sizes, strides }, sizes, keepsBatch ? 'samples' : 'all');
 }
 
 /** Which indices of an axis. */

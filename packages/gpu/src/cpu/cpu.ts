@@ -66,7 +66,7 @@ function partsOf(
     read: ({ bytes }, into, offsetBytes) =>
       into.set(bytes.subarray(offsetBytes, offsetBytes + into.byteLength)),
     rewrite: (program) => {
-      const widened = widenFactors(viewsInPlace(program));
+      const widened = widenFactors(viewsInPlace(program, { dtypes: DTYPES, mapStepMax: 1 }));
       return kernels === undefined ? widened : fuseResiduals(widened);
     },
     createRunner: (program: Program): CpuRunner =>

@@ -2,6 +2,7 @@ import type { Op, Program, ValueId } from '../contract.js';
 import type { ResidualProduct } from '../operands.js';
 import { readerCounts } from '../operands.js';
 import { sameShape } from '../shape.js';
+import { isStrided } from '../strided-value.js';
 
 /**
  * For native kernels: x + an f32 product of the same shape, which nothing else reads, is one
@@ -20,6 +21,7 @@ export function fuseResiduals(program: Program): Program {
     const [shape = [], ...others] = [out, x, y].map((id) => values[id]?.shape ?? []);
     const product = products.get(y) ?? products.get(x);
     if (product === undefined || others.some((other) => !sameShape(other, shape))) return undefined;
+    if (isStrided(values[x]) || isStrided(values[y])) return undefined;
     kept.delete(product);
     return { ...product, residual: product.out === y ? x : y, out };
   };

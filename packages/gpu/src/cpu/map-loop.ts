@@ -1,5 +1,8 @@
-import type { Shape } from '../contract.js';
+import type { Op, Program, Shape } from '../contract.js';
+import { readsRows } from '../expression.js';
+import { shapeOfMap } from '../map-shape.js';
 import { broadcastStrides } from '../shape.js';
+import { valueStrides } from '../strided-value.js';
 
 /**
  * The loop of a map over its out's indices: rows of neighbouring elements, with as many axes joined
@@ -18,19 +21,25 @@ export interface MapLoop {
   }[];
 }
 
-/**
- * @param shapes of the inputs, each broadcast to `out`.
- * @param keepsRows whether a row is the last axis alone.
- */
-export function mapLoop(out: Shape, shapes: readonly Shape[], keepsRows = false): MapLoop {
+/** Of an operation of a valid program. */
+export function loopOfMap(program: Program, op: Op & { kind: 'map' }): MapLoop {
+  const shape = shapeOfMap(program, op);
+  const strides = op.inputs.map((id) => valueStrides(program, id, shape.length));
+  return loopOver(shape, strides, readsRows(op.expression));
+}
+
+/** Of an elementwise chain. @param shapes of contiguous inputs, each broadcast to `out`. */
+export function mapLoop(out: Shape, shapes: readonly Shape[]): MapLoop {
+  return loopOver(out, shapes.map((shape) => broadcastStrides(shape, out.length)), false);
+}
+
+/** @param keepsRows whether a row is the last axis alone. */
+function loopOver(out: Shape, inputStrides: readonly Shape[], keepsRows: boolean): MapLoop {
   const last = out.length - 1;
   const kept = out.flatMap((size, axis) =>
     (size !== 1 || (keepsRows && axis === last) ? [axis] : []));
   let sizes = kept.map((axis) => out[axis] ?? 1);
-  let strides = shapes.map((shape) => {
-    const all = broadcastStrides(shape, out.length);
-    return kept.map((axis) => all[axis] ?? 0);
-  });
+  let strides = inputStrides.map((all) => kept.map((axis) => all[axis] ?? 0));
   for (let axis = sizes.length - (keepsRows ? 3 : 2); axis >= 0; axis -= 1) {
     const inner = sizes[axis + 1] ?? 1;
     const joins = strides.every((of) => of[axis] === (of[axis + 1] ?? 0) * inner);

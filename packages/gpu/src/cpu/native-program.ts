@@ -3,6 +3,7 @@ import { GpuError } from '../errors.js';
 import { readsRows } from '../expression.js';
 import type { ResidualProduct } from '../operands.js';
 import { ELEMENT_BYTES } from '../shape.js';
+import type { StridedValue } from '../strided-value.js';
 import type { View } from '../view.js';
 import type { StripFunction } from './map-schedule.js';
 import { scheduleMap } from './map-schedule.js';
@@ -37,7 +38,7 @@ interface NativeFormat {
 /** The numbers of the format. native-program.test.ts compares them with program.h. */
 export const NATIVE_FORMAT: NativeFormat = Object.freeze({
   magic: 0x47505247,
-  version: 13,
+  version: 14,
   headerWords: 8,
   valueWords: 16,
   maxRank: 8,
@@ -98,7 +99,7 @@ export const NATIVE_FORMAT: NativeFormat = Object.freeze({
 });
 
 /** Words of a value's record, counted from its start. */
-const VALUE = { arena: 0, offset: 1, dtype: 2, of: 3, rank: 4, sizes: 8 } as const;
+const VALUE = { arena: 0, offset: 1, dtype: 2, of: 3, rank: 4, strides: 5, sizes: 8 } as const;
 
 const NONE = -1;
 
@@ -109,9 +110,11 @@ const NONE = -1;
  */
 export function encodeProgram(program: Program): Int32Array {
   const ops = program.ops.map((op) => encodeOp(program, op));
-  const valuesEnd =
-    NATIVE_FORMAT.headerWords + program.values.length * NATIVE_FORMAT.valueWords;
-  const length = ops.reduce((sum, op) => sum + op.length, valuesEnd);
+  const strided = program.values.flatMap(({ strides }: StridedValue, id) =>
+    (strides === undefined ? [] : [{ id, strides }]));
+  const stridesAt = recordOf(program.values.length);
+  const opsAt = stridesAt + strided.length * NATIVE_FORMAT.maxRank;
+  const length = ops.reduce((sum, op) => sum + op.length, opsAt);
   if (length > NATIVE_FORMAT.maxWords) {
     throw new GpuError(
       'GPU_NOT_SUPPORTED',
@@ -120,9 +123,13 @@ export function encodeProgram(program: Program): Int32Array {
   }
   const words = new Int32Array(length);
   const { magic, version } = NATIVE_FORMAT;
-  words.set([magic, version, program.values.length, program.ops.length, length]);
+  words.set([magic, version, program.values.length, program.ops.length, length, strided.length]);
   program.values.forEach((_, id) => encodeValue(words, program, id));
-  let at = valuesEnd;
+  strided.forEach(({ id, strides }, index) => {
+    words[recordOf(id) + VALUE.strides] = index + 1;
+    words.set(strides, stridesAt + index * NATIVE_FORMAT.maxRank);
+  });
+  let at = opsAt;
   for (const op of ops) {
     words.set(op, at);
     at += op.length;

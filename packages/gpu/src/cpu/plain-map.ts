@@ -1,10 +1,9 @@
-import type { ElementFunction, Op, Program, Shape, ValueId } from '../contract.js';
+import type { ElementFunction, Op, Program, ValueId } from '../contract.js';
 import { erfF32, expF32, logF32, tanhF32 } from '../elementary.js';
-import { readsRows } from '../expression.js';
 import { shapeOfMap } from '../map-shape.js';
 import { cosF32, sinF32 } from '../trigonometry.js';
 import type { MapLoop } from './map-loop.js';
-import { mapLoop } from './map-loop.js';
+import { loopOfMap } from './map-loop.js';
 import type { StripStep } from './map-schedule.js';
 import { scheduleMap } from './map-schedule.js';
 import { larger } from './plain-softmax.js';
@@ -58,12 +57,10 @@ class StripMap {
 
   constructor(program: Program, op: Op & { kind: 'map' }) {
     const { expression, inputs, outs } = op;
-    const shapeOf = (id: ValueId): Shape => program.values[id]?.shape ?? [];
-    const shape = shapeOfMap(program, op);
     const { constants, registers, steps, passes } = scheduleMap(expression, rowOutsOf(program, op));
     this.#inputs = inputs;
     this.#outs = outs;
-    this.#loop = mapLoop(shape, inputs.map(shapeOf), readsRows(expression));
+    this.#loop = loopOfMap(program, op);
     this.#spread = this.#loop.inputs.map(({ step }) =>
       (step === 0 ? new Float32Array(STRIP) : undefined));
     this.#rowOuts = rowOutsOf(program, op).map((ofRow) =>

@@ -3,7 +3,8 @@ import type {
 } from '../contract.js';
 import { GpuError } from '../errors.js';
 import { LANES } from '../lanes.js';
-import { broadcastIndex, elementCount, lastTwo, rowsOf } from '../shape.js';
+import { elementCount, lastTwo, rowsOf, stridedIndex } from '../shape.js';
+import { rowStride, valueStrides } from '../strided-value.js';
 import { attentionSize } from './plain-attention.js';
 import { bf16Product, pack, unpacked, widened } from './plain-bf16.js';
 import type { Held } from './plain-cast.js';
@@ -154,7 +155,7 @@ class StepBuilder {
 
   #matmul(op: Op & { kind: 'matmul' }): Step {
     const [aRows, aColumns] = this.#matrix(op.a);
-    const [, bColumns] = this.#matrix(op.b);
+    const [aRow, bRow] = [op.a, op.b].map((id) => rowStride(this.#program, id));
     const [m, n] = this.#matrix(op.out);
     const size = { m, n, k: op.transposeA ? aRows : aColumns };
     const rectified = op.activation === 'relu';
@@ -162,9 +163,9 @@ class StepBuilder {
       const widenA = widened(this.#count(op.a));
       const isPacked = op.packed === true;
       const widenB = isPacked ? unpacked(size.k, n) : widened(this.#count(op.b));
-      const columns = isPacked ? n : bColumns;
+      const columns = isPacked ? n : bRow;
       return ({ f32, u16 }) => {
-        const a = matrixOf(widenA(at(u16, op.a)), 0, aColumns, op.transposeA);
+        const a = matrixOf(widenA(at(u16, op.a)), 0, aRow, op.transposeA);
         const b = matrixOf(widenB(at(u16, op.b)), 0, columns, op.transposeB);
         const bias = op.bias === undefined ? undefined : at(f32, op.bias);
         bf16Product(a, b, at(f32, op.out), size, { bias, relu: rectified });
@@ -172,8 +173,8 @@ class StepBuilder {
     }
     const product = this.#kernels.product(size);
     return ({ f32 }) => {
-      const a = matrixOf(at(f32, op.a), 0, aColumns, op.transposeA);
-      const b = matrixOf(at(f32, op.b), 0, bColumns, op.transposeB);
+      const a = matrixOf(at(f32, op.a), 0, aRow, op.transposeA);
+      const b = matrixOf(at(f32, op.b), 0, bRow, op.transposeB);
       const bias = op.bias === undefined ? undefined : at(f32, op.bias);
       product(a, b, at(f32, op.out), 0, size, { bias, relu: rectified });
     };
@@ -186,19 +187,19 @@ class StepBuilder {
 
   #batchMatmul(op: Op & { kind: 'batchMatmul' }): Step {
     const shapeOf = (id: ValueId): Shape => this.#program.values[id]?.shape ?? [];
-    const [, aColumns] = lastTwo(shapeOf(op.a), false);
-    const [, bColumns] = lastTwo(shapeOf(op.b), false);
+    const [aRow, bRow] = [op.a, op.b].map((id) => rowStride(this.#program, id));
     const [m, k] = lastTwo(shapeOf(op.a), op.transposeA);
     const [, n] = lastTwo(shapeOf(op.b), op.transposeB);
     const leading = shapeOf(op.out).slice(0, -2);
-    const [aAt, bAt] = [op.a, op.b].map((id) => broadcastIndex(shapeOf(id).slice(0, -2), leading));
+    const [aAt, bAt] = [op.a, op.b].map((id) =>
+      stridedIndex(valueStrides(this.#program, id, leading.length + 2), leading));
     const count = elementCount(leading);
     const size = { m, n, k };
     const product = this.#kernels.product(size);
     return ({ f32 }) => {
       for (let i = 0; i < count; i += 1) {
-        const a = matrixOf(at(f32, op.a), aAt(i) * m * k, aColumns, op.transposeA);
-        const b = matrixOf(at(f32, op.b), bAt(i) * k * n, bColumns, op.transposeB);
+        const a = matrixOf(at(f32, op.a), aAt(i), aRow, op.transposeA);
+        const b = matrixOf(at(f32, op.b), bAt(i), bRow, op.transposeB);
         product(a, b, at(f32, op.out), i * m * n, size);
       }
     };

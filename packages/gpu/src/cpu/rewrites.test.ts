@@ -7,7 +7,7 @@ import { DTYPES, elementCount } from '../shape.js';
 import { createTape } from '../tape.js';
 import type { Tape, Tensor } from '../tensor.js';
 import { runOnce, runOracle } from '../testing/index.js';
-import { reshape, slice, transpose } from '../views.js';
+import { broadcastTo, reshape, slice, transpose } from '../views.js';
 import { cpu } from './cpu.js';
 import type { CpuOptions } from './options.js';
 
@@ -48,23 +48,30 @@ function kindsRun(options: CpuOptions, build: Build): string {
 
 describe.each([
   ['TypeScript', { wasm: false }], ['the fastest kernels', native ?? {}], ['WebAssembly', {}],
-])('INPLACE-1, INPLACE-2: views on %s', (_kernels, options) => {
+])('INPLACE-1, INPLACE-2, INPLACE-3, INPLACE-4: views on %s', (_kernels, options) => {
   test.each<Case>([
     ['rows of a reshape of rows', 'map map', (t) =>
       t.relu(rows(t, reshape(t, rows(t, t.relu(t.input([5, 6])), 1, 5), [8, 3], 'all'), 2, 7))],
-    ['columns are copied', 'view map', (t) =>
+    ['columns', 'map', (t) =>
       t.relu(slice(t, t.input([3, 4]), { axis: 1, from: 1, to: 3 }))],
+    ['a map of a transpose reads a copy', 'view map', (t) => t.relu(turned(t, 3, 4))],
+    ['views of views are one copy', 'view', (t) => rows(t, turned(t, 4, 3), 1, 3)],
+    ['a broadcast', 'map', (t) => t.relu(broadcastTo(t, t.input([3, 1]), [2, 3, 4]))],
+    ['a map waits for all of a product that it reads in another order', 'matmul map', (t) => {
+      const whole = reshape(t, product(t, 40, 300, 4), [2, 20, 4], 'all');
+      return t.relu(transpose(t, whole, [1, 0, 2]));
+    }],
     ['an output is copied', 'view', (t) => reshape(t, t.input([2, 6]), [2, 3])],
     ['both factors', 'matmul', (t) => t.matmul(turned(t, 4, 3), turned(t, 3, 5))],
     ['a factor that is transposed again', 'matmul', (t) =>
       t.matmul(t.input([4, 3]), turned(t, 5, 3), { transposeB: true })],
     ['factors of a batch', 'batchMatmul', (t) =>
       t.batchMatmul(t.input([2, 4, 3]), transpose(t, t.input([2, 5, 3]), [2, 1]))],
-    ['other axes are copied', 'view batchMatmul', (t) =>
+    ['other axes', 'batchMatmul', (t) =>
       t.batchMatmul(t.input([3, 3, 3]), transpose(t, t.input([3, 3, 3]), [1, 0, 2]))],
     ['rows of several matrices are copied', 'view matmul', (t) =>
       t.matmul(transpose(t, t.input([2, 3, 4]), [2, 1]), t.input([3, 5]))],
-    ['a factor of which a part is read too', 'view matmul', (t) => {
+    ['a factor of which a part is read too', 'matmul', (t) => {
       const b = turned(t, 3, 3);
       return t.matmul(rows(t, b, 1, 3), b);
     }],

@@ -1,6 +1,6 @@
 import type { ArenaMemory, HostArena } from '@ganglion/memory/contract';
-import type { Expression, Op, Program, Shape } from '../contract.js';
-import { element, expression, readsRows } from '../expression.js';
+import type { Expression, Op, Program } from '../contract.js';
+import { element, expression } from '../expression.js';
 import { shapeOfMap } from '../map-shape.js';
 import { elementCount } from '../shape.js';
 import { attentionScratchBytes, emitsAttention } from '../wasm/attention-functions.js';
@@ -9,7 +9,7 @@ import { mapFunction } from '../wasm/map-function.js';
 import type { WasmFunction } from '../wasm/module.js';
 import { productFunctions, SCRATCH_BYTES } from '../wasm/product-functions.js';
 import type { MapLoop } from './map-loop.js';
-import { mapLoop } from './map-loop.js';
+import { loopOfMap, mapLoop } from './map-loop.js';
 import { EmittedAttention, headOf } from './emitted-attention.js';
 import type { AttentionSize } from './plain-attention.js';
 import type { Attention, AttentionGradient, PlainKernels, Product } from './plain-kernels.js';
@@ -84,7 +84,8 @@ export class WasmKernels implements PlainKernels {
       if (chosen === undefined) return;
       const shape = [size.m, size.n];
       const key = `${size.m} ${size.n} ${epilogue.bias === undefined} ${epilogue.relu}`;
-      const map = finishers.get(key) ?? this.#map(chosen, shape, [shape, [size.n]]);
+      const map = finishers.get(key) ??
+        this.#map(chosen, mapLoop(shape, [shape, [size.n]].slice(0, chosen.inputs)));
       finishers.set(key, map);
       const target = outOffset === 0 ? out : out.subarray(outOffset);
       const values = epilogue.bias === undefined
@@ -95,12 +96,11 @@ export class WasmKernels implements PlainKernels {
   }
 
   map(program: Program, op: Op & { kind: 'map' }): (views: readonly Float32Array[]) => void {
-    const shapeOf = (id: number): Shape => program.values[id]?.shape ?? [];
     const { expression: chain, inputs, outs } = op;
     const plain = plainKernels.map(program, op);
     const shape = shapeOfMap(program, op);
     if (elementCount(shape) === 0) return plain;
-    const map = this.#map(chain, shape, inputs.map(shapeOf), rowOutsOf(program, op));
+    const map = this.#map(chain, loopOfMap(program, op), rowOutsOf(program, op));
     const ids = [...inputs, ...outs];
     return (views) => {
       // In range: validated.
@@ -147,7 +147,7 @@ export class WasmKernels implements PlainKernels {
   }
 
   addition(length: number): (sum: Float32Array, x: Float32Array) => void {
-    const map = this.#map(ADDITION, [length], [[length], [length]]);
+    const map = this.#map(ADDITION, mapLoop([length], [[length], [length]]));
     return (sum, x) => {
       if (!map.run([sum, x, sum])) addTo(sum, x, length);
     };
@@ -199,7 +199,7 @@ export class WasmKernels implements PlainKernels {
   /** Of `wide` inputs of `count` elements; all others are hyperparameters. */
   #updateMap(chain: Expression, wide: number, count: number): EmittedMap {
     const shapes = Array.from({ length: chain.inputs }, (_, at) => (at < wide ? [count] : []));
-    return this.#map(chain, [count], shapes);
+    return this.#map(chain, mapLoop([count], shapes));
   }
 
   /** False where the operands do not lie in one arena with scratch: nothing was computed. */
@@ -230,13 +230,7 @@ export class WasmKernels implements PlainKernels {
   }
 
   /** The map of these sizes, made before or now. */
-  #map(
-    chain: Expression,
-    out: Shape,
-    inputs: readonly Shape[],
-    rowOuts: readonly boolean[] = [],
-  ): EmittedMap {
-    const loop = mapLoop(out, inputs.slice(0, chain.inputs), readsRows(chain));
+  #map(chain: Expression, loop: MapLoop, rowOuts: readonly boolean[] = []): EmittedMap {
     const key = JSON.stringify([chain, loop, rowOuts]);
     const known = this.#maps.get(key);
     if (known !== undefined) return known;

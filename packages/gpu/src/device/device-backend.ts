@@ -6,6 +6,7 @@ import type {
 import type { Device, DeviceFactory } from '../contract/device.js';
 import { OP_KINDS } from '../operands.js';
 import { DTYPES } from '../shape.js';
+import { viewsInPlace } from '../views-in-place.js';
 import type { DeviceMemory } from './device-memory.js';
 import { DeviceHeap } from './device-memory.js';
 import { DeviceRunner } from './device-runner.js';
@@ -44,6 +45,8 @@ export function deviceBackend<const Name extends string>(
         if (host === undefined) device.read(buffer, start + at, into);
         else into.set(host.subarray(at, at + into.length));
       },
+      // Whether a factor of bf16 runs on tensor cores, and so its bits, depends on how it lies.
+      rewrite: (program) => viewsInPlace(program, { dtypes: ['f32'], mapStepMax: Infinity }),
       createRunner: (program) => new DeviceRunner(program, { device, kernels, scratch, labels }),
       synchronize: () => device.synchronize(),
       close: () => device.close(),

@@ -6,6 +6,7 @@ import type { Kernel } from '../contract/kernel.js';
 import { lowerProgram } from '../lowering/lower.js';
 import type { KernelStep, LabelStep, Lowered, Step } from '../lowering/step.js';
 import { byteLength } from '../shape.js';
+import { extentOf } from '../strided-value.js';
 import type { DeviceMemory } from './device-memory.js';
 import type { LabelCheck } from './label-check.js';
 import { checkHostLabels, hoistLabelChecks } from './label-check.js';
@@ -84,7 +85,7 @@ export class DeviceRunner implements Runner<DeviceMemory> {
   place(id: ValueId, memory: DeviceMemory, first: number): void {
     const [value, place] = [this.#program.values[id], this.#places[id]];
     if (value === undefined || place === undefined) return;
-    const sizeBytes = byteLength(value.shape, value.dtype);
+    const sizeBytes = byteLength([extentOf(value)], value.dtype);
     const firstByte = memory.start + first;
     this.#hasMoved = true;
     place.buffer = memory.buffer;

@@ -2,11 +2,12 @@ import type { Op, Shape } from '../contract.js';
 import { expression, readsRows } from '../expression.js';
 import { shapeOfMap } from '../map-shape.js';
 import { elementCount } from '../shape.js';
+import { valueStrides } from '../strided-value.js';
 import type { Axes } from './axes.js';
 import { axisUniforms, indicesAt, mergedAxes } from './axes.js';
 import { runElementKernel } from './element-kernel.js';
 import type { MapInput, MapStep } from './map-step.js';
-import { bindMap, broadcastInput, MapMemory } from './map-step.js';
+import { bindMap, MapMemory } from './map-step.js';
 import { Numbers } from './numbers.js';
 import { ROW_WORTH } from './row-kernel.js';
 import { runRowMap } from './row-maps.js';
@@ -25,7 +26,8 @@ export function lowerMap(to: Lowering, op: Op & { kind: 'map' }): void {
   runMap(to, {
     expression: op.expression,
     shape,
-    inputs: op.inputs.map((value) => broadcastInput(value, to.shapeOf(value), shape)),
+    inputs: op.inputs.map((value) =>
+      ({ value, strides: valueStrides(to.program, value, shape.length) })),
     outs: op.outs.map((value) =>
       ({ value, isOfRow: isByRow && shape.at(-1) !== to.shapeOf(value).at(-1) })),
   });

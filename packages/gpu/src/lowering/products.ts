@@ -1,8 +1,7 @@
-import type { Op, ValueId } from '../contract.js';
+import type { Op, Shape, ValueId } from '../contract.js';
 import type { KernelBuilder, MemoryOf, Value } from '../kernel/builder.js';
-import {
-  broadcastStrides, elementCount, lastTwo, PANEL_COLUMNS, packedShape, rowsOf,
-} from '../shape.js';
+import { broadcastStrides, lastTwo, PANEL_COLUMNS, packedShape, rowsOf } from '../shape.js';
+import { rowStride, valueStrides } from '../strided-value.js';
 import { mergedAxes } from './axes.js';
 import type { Elements } from './elements.js';
 import { elementsOf, readBits } from './elements.js';
@@ -26,8 +25,8 @@ export function lowerMatmul(to: Lowering, op: Op & { kind: 'matmul' }): void {
   const [m, n] = rowsOf(to.shapeOf(out));
   const k = transposeA ? aRows : aColumns;
   const isBf16 = to.dtypeOf(a) === 'bf16';
-  const { b, transposeB } = isBf16 ? op : acrossRows(to, op, { m, n, k });
-  const wide = { a: transposeA ? m : k, b: transposeB ? k : n };
+  const { b, transposeB, bWide } = rightFactor(to, op, { m, n, k });
+  const wide = { a: rowStride(to.program, a), b: bWide };
   const sides = isBf16
     ? {
         a: bf16Side('a', a, elementsOf(to, a), wide.a, !transposeA),
@@ -46,14 +45,14 @@ export function lowerBatchMatmul(to: Lowering, op: Op & { kind: 'batchMatmul' })
   const { a, out, transposeA } = op;
   const [m, k] = lastTwo(to.shapeOf(a), transposeA);
   const [, n] = lastTwo(to.shapeOf(op.b), op.transposeB);
-  const { b, transposeB } = acrossRows(to, op, { m, n, k });
+  const { b, transposeB, bWide, bStrides } = rightFactor(to, op, { m, n, k });
   const leading = to.shapeOf(out).slice(0, -2);
-  const strides = [[a, m * k], [op.b, k * n], [out, m * n]].map(([id = 0, size = 0]) =>
-    broadcastStrides(to.shapeOf(id).slice(0, -2), leading.length).map((stride) => stride * size));
+  const stridesOf = (id: ValueId): Shape => valueStrides(to.program, id, leading.length + 2);
+  const strides = [stridesOf(a), bStrides, stridesOf(out)].map((all) => all.slice(0, -2));
   runProduct(to, {
     name: 'batchMatmul',
-    a: realSide('a', a, transposeA ? m : k, !transposeA),
-    b: realSide('b', b, transposeB ? k : n, transposeB),
+    a: realSide('a', a, rowStride(to.program, a), !transposeA),
+    b: realSide('b', b, bWide, transposeB),
     out, outFirst: 0, outWide: n, bias: undefined, activation: 'none', m, n, k,
     batch: mergedAxes({ sizes: leading, strides }),
     isBf16: false,
@@ -73,18 +72,28 @@ export function lowerShardMatmul(to: Lowering, op: Op & { kind: 'shardMatmul' })
 /** Rows from which on a product is worth another copy of its right factor. */
 const ROWS_WORTH = 16;
 
-/** The right factor with its columns side by side, where vectors need them so. */
-function acrossRows(
+interface RightFactor {
+  readonly b: StepValue;
+  readonly transposeB: boolean;
+  readonly bWide: number;
+  /** Along the axes of the output. */
+  readonly bStrides: Shape;
+}
+
+/** With its columns side by side, where vectors need them so. */
+function rightFactor(
   to: Lowering,
-  { b, transposeB }: { readonly b: ValueId; readonly transposeB: boolean },
+  { b, out, transposeB }: Op & { kind: 'matmul' | 'batchMatmul' },
   { m, n, k }: { readonly m: number; readonly n: number; readonly k: number },
-): { readonly b: StepValue; readonly transposeB: boolean } {
-  const isWorth = transposeB && m >= ROWS_WORTH && usesVectors(to, n);
-  if (!isWorth) return { b, transposeB };
-  const out = to.scratch(to.countOf(b));
-  const samples = elementCount(to.shapeOf(b).slice(0, -2));
-  runCopy(to, { value: b, strides: [n * k, 1, k] }, [samples, k, n], out);
-  return { b: out, transposeB: false };
+): RightFactor {
+  const [bWide, rank] = [rowStride(to.program, b), to.shapeOf(out).length];
+  const isWorth = transposeB && to.dtypeOf(b) === 'f32' && m >= ROWS_WORTH && usesVectors(to, n);
+  if (!isWorth) return { b, transposeB, bWide, bStrides: valueStrides(to.program, b, rank) };
+  const copy = to.scratch(to.countOf(b));
+  const shape = [...to.shapeOf(b).slice(0, -2), k, n];
+  const leading = valueStrides(to.program, b, shape.length).slice(0, -2);
+  runCopy(to, { value: b, strides: [...leading, 1, bWide] }, shape, copy);
+  return { b: copy, transposeB: false, bWide: n, bStrides: broadcastStrides(shape, rank) };
 }
 
 /** By vectors as far as the device has them and they are full. */

@@ -1,11 +1,11 @@
 import { createHostArena } from '@ganglion/memory';
 import { describe, expect, it } from 'vitest';
 import type { Op, Program } from '../contract.js';
-import { mapLoop } from '../cpu/map-loop.js';
+import { loopOfMap } from '../cpu/map-loop.js';
 import { plainKernels } from '../cpu/plain-kernels.js';
 import { rowOutsOf } from '../cpu/plain-map.js';
 import type { TermLike } from '../expression.js';
-import { element, expression, readsRows } from '../expression.js';
+import { element, expression } from '../expression.js';
 import { fuseMaps } from '../fuse-maps.js';
 import { shapeOfMap } from '../map-shape.js';
 import { elementCount } from '../shape.js';
@@ -42,9 +42,8 @@ function viewsFrom(first: number, lengths: readonly number[]): Views {
 }
 
 function emitted(program: Program, op: Op & { kind: 'map' }) {
-  const { expression: chain, inputs } = op;
-  const shapes = inputs.map((id) => program.values[id]?.shape ?? []);
-  const loop = mapLoop(shapeOfMap(program, op), shapes, readsRows(chain));
+  const { expression: chain } = op;
+  const loop = loopOfMap(program, op);
   return new LinkedModule(() => [mapFunction('map', chain, loop, rowOutsOf(program, op))])
     .functionOn(memory);
 }

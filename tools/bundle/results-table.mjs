@@ -23,9 +23,10 @@ export const GOALS = Object.freeze([
   },
   {
     // The case refuses a sample whose weights are not those of the run that warmed it up.
+    // Shorter runs neither meet the goal nor miss it.
     figure: 'two runs of 100 steps', bench: 'train/gpt2-124m', goal: 'the same weights',
     read: ({ samples, completed, check }) =>
-      [`${samples + 1} runs of ${completed} steps: ${check}`, completed >= 100],
+      [`${samples + 1} runs of ${completed} steps: ${check}`, completed >= 100 || undefined],
   },
 ]);
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { resultsTable } from './results-table.mjs';
+import { GOALS, resultsTable } from './results-table.mjs';
 
 const line = (subject, value, more) => ({
   subject, value, unit: 'u', intended: 100, completed: 100, samples: 3, note: 'v1; more',
@@ -25,6 +25,12 @@ test('a goal is met by completed work alone', () => {
     ['20.5 µs', 'no'],
     ['4 runs of 100 steps: weights ab', 'yes'],
   ]);
+});
+
+test('equal weights of runs that were meant to be short are no verdict', () => {
+  const short = [line('ganglion', 5, { intended: 12, completed: 12 })];
+  const lines = Object.fromEntries(GOALS.map(({ bench }) => [bench, short]));
+  expect(verdicts({ kit: {}, lines }).at(-1)).toEqual(['4 runs of 12 steps: weights ab', '']);
 });
 
 test('without a run nothing is measured', () => {

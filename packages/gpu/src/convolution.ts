@@ -1,3 +1,4 @@
+import { checkOperands } from './argument-check.js';
 import type { Expression, Windows } from './contract.js';
 import { element, expression } from './expression.js';
 import { ONE } from './named-expressions.js';
@@ -45,6 +46,7 @@ export function conv2d(
   filter: Tensor,
   options: ConvolutionOptions,
 ): Tensor {
+  checkOperands('conv2d', tape);
   checkOptions('conv2d', options, [...WINDOW_OPTIONS, 'bias', 'activation']);
   const { bias, activation = 'none' } = options;
   return tape.conv2d(image, filter, { ...windowsOf(options), bias, activation });
@@ -55,6 +57,7 @@ export function conv2d(
  * them: only the image's own elements count.
  */
 export function maxPool2d(tape: ImageTape, image: Tensor, options: WindowOptions): Tensor {
+  checkOperands('maxPool2d', tape, { image });
   const fill = (padded: Tensor, margins: readonly PadOptions[]): Tensor => {
     const isInside = pad(tape, tape.map(ONE, [image])[0] as Tensor, margins); // one result
     return tape.map(OR_LOWEST, [padded, isInside])[0] as Tensor;
@@ -64,6 +67,7 @@ export function maxPool2d(tape: ImageTape, image: Tensor, options: WindowOptions
 
 /** The mean of each window and channel, as (B,H',W',C), the zeros of its padding among them. */
 export function averagePool2d(tape: ImageTape, image: Tensor, options: WindowOptions): Tensor {
+  checkOperands('averagePool2d', tape, { image });
   const sum = tape.reduce(pooled('averagePool2d', tape, image, options), 'sum');
   const [height, width] = options.size;
   return tape.map(divideBy(height * width), [sum])[0] as Tensor; // one result

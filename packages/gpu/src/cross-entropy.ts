@@ -1,3 +1,4 @@
+import { checkOperands } from './argument-check.js';
 import type { Expression } from './contract.js';
 import { element, expression } from './expression.js';
 import { checkOptions } from './operand-check.js';
@@ -34,6 +35,7 @@ export function crossEntropy(
   labels: Tensor,
   options: CrossEntropyOptions = {},
 ): Tensor {
+  checkOperands('crossEntropy', tape, { logits, labels });
   checkOptions('crossEntropy', options, ['ignoreLabel']);
   const { ignoreLabel } = options;
   const { losses } = tape.softmaxCrossEntropy(logits, labels, { scale: 1, ignoreLabel });

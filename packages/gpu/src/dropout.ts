@@ -1,3 +1,4 @@
+import { checkArgument, checkOperands } from './argument-check.js';
 import { GpuError } from './errors.js';
 import { element, expression } from './expression.js';
 import type { Tape, Tensor, UniformOptions } from './tensor.js';
@@ -12,6 +13,8 @@ export interface DropoutOptions extends UniformOptions {
  * others 2014). What becomes 0 is a function of `draws` (NUMERICS-N5), as `uniform` of a tape says.
  */
 export function dropout(tape: Tape, a: Tensor, draws: Tensor, options: DropoutOptions): Tensor {
+  checkOperands('dropout', tape, { a, draws });
+  checkArgument('dropout: options', options, 'an object');
   const rate = dropoutRate(options.rate);
   const chances = tape.uniform(draws, a.shape.slice(1), options);
   const scale = 1 / (1 - rate);

@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import { CompiledPrograms } from './compiled-programs.js';
 import type { Backend, DType, Shape, Slot } from './contract.js';
 import { castElements, conversionOf } from './cpu/plain-cast.js';
@@ -70,6 +71,7 @@ export interface Eager {
 
 /** @param backend owned by the caller, on whose thread all calls are made. */
 export function createEager(backend: Backend): Eager {
+  checkArgument('createEager: backend', backend, 'an object');
   return new EagerTensors(backend);
 }
 
@@ -92,6 +94,7 @@ class EagerTensors implements Eager {
   }
 
   tensor(shape: Shape, elements: ArrayLike<number>, dtype: DType = 'f32'): EagerTensor {
+    checkArgument('tensor: elements', elements, 'an object');
     checkShape(shape, 'tensor');
     if (!DTYPES.includes(dtype)) {
       const message = `tensor: dtype ${String(dtype)}, there are ${DTYPES.join(', ')}`;
@@ -117,7 +120,9 @@ class EagerTensors implements Eager {
     inputs: readonly [...Inputs],
     record: (tape: Tape, ...inputs: { [Key in keyof Inputs]: Tensor }) => Result,
   ): EagerOf<Result> {
-    for (const tensor of inputs) this.#storageOf(tensor);
+    checkArgument('run: inputs', inputs, 'a list');
+    checkArgument('run: record', record, 'a function');
+    for (const tensor of inputs) checkArgument('run: an input', tensor, 'a tensor');
     const tape = createTape();
     const symbols = inputs.map(({ shape, dtype }) => tape.input(shape, dtype));
     const recorded = record(tape, ...symbols as { [Key in keyof Inputs]: Tensor });
@@ -133,6 +138,7 @@ class EagerTensors implements Eager {
   }
 
   read(tensor: EagerTensor): Float32Array | Int32Array | Uint8Array {
+    checkArgument('read: a', tensor, 'a tensor');
     const { slot, view } = this.#storageOf(tensor);
     const { shape, dtype } = tensor;
     const wanted = dtype === 'bf16' || dtype === 'f16' ? 'f32' : dtype;
@@ -145,6 +151,7 @@ class EagerTensors implements Eager {
   }
 
   scope<Result>(body: () => Result): Result {
+    checkArgument('scope: body', body, 'a function');
     const made = new Set<EagerTensor>();
     this.#scopes.push(made);
     let kept: ReadonlySet<unknown> = new Set();
@@ -165,6 +172,7 @@ class EagerTensors implements Eager {
   }
 
   free(tensor: EagerTensor): void {
+    checkArgument('free: a', tensor, 'a tensor');
     const { slot } = this.#storageOf(tensor);
     const others = (this.#holders.get(slot) ?? 0) - 1;
     if (others > 0) this.#holders.set(slot, others);

@@ -1,5 +1,6 @@
 /** Codes of the gpu layer's operating errors; each is described in the package's README. */
 export type GpuErrorCode =
+  | 'GPU_ARGUMENT_INVALID'
   | 'GPU_BACKEND_UNKNOWN'
   | 'GPU_DEVICE_FAILED'
   | 'GPU_DEVICE_LOST'

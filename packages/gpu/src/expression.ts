@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import type { ElementFunction, ElementStep, Expression, RowFunction } from './contract.js';
 import { EXP_MAX } from './elementary.js';
 import { GpuError } from './errors.js';
@@ -58,6 +59,7 @@ export function constantTerm(value: number): Term {
 }
 
 function toTerm(term: TermLike): Term {
+  checkArgument('expression: an operand or result', term, 'a term');
   if (typeof term !== 'number') return term;
   // Steps are JSON, which has one zero.
   return Object.is(Math.fround(term), -0) ? apply('multiply', 0, -1) : constantTerm(term);
@@ -144,6 +146,7 @@ export const element: ElementFunctions = Object.freeze({
 export function expression(
   build: (...inputs: Term[]) => TermLike | readonly TermLike[],
 ): Expression {
+  checkArgument('expression: build', build, 'a function');
   const inputs = build.length;
   const built = build(...Array.from({ length: inputs }, (_, index) => inputTerm(index)));
   const results = Array.isArray(built) ? built : [built];

@@ -39,7 +39,7 @@ export function isContiguous({ strides }: Layout): boolean {
   return strides.length <= 1 && (strides[0] ?? 1) === 1;
 }
 
-/** A stride for each axis of `shape`, 0 where its size is 1; undefined if an axis would need two. */
+/** A stride for each axis of `shape`, 0 where its size is 1; undefined if one needs two. */
 export function stridesAlong(layout: Layout, shape: Shape): Shape | undefined {
   const strides = compose(layout, rowMajor(shape))?.strides;
   return strides?.length === shape.length ? strides : undefined;

@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import type { DType, Shape } from './contract.js';
 import { GpuError } from './errors.js';
 import {
@@ -13,6 +14,7 @@ export function mismatch(message: string): never {
 
 /** @throws GpuError GPU_OPTION_INVALID */
 export function checkOptions(what: string, options: object, known: readonly string[]): void {
+  checkArgument(`${what}: options`, options, 'an object');
   const unknown = Object.keys(options).find((key) => !known.includes(key));
   if (unknown === undefined) return;
   const message = `${what} has no option ${unknown}; its options are ${known.join(', ')}`;

@@ -1,3 +1,4 @@
+import { checkArgument, checkOperands } from './argument-check.js';
 import type { Tape, Tensor } from './tensor.js';
 
 /** Operations of users: what they record, with a gradient of their own. */
@@ -38,5 +39,9 @@ export type Operation = (tape: Tape, ...inputs: readonly Tensor[]) => Tensor;
  * It is recorded on tapes; segments, which are plain data, cannot hold it.
  */
 export function defineOperation(definition: OperationDefinition): Operation {
-  return (tape, ...inputs) => tape.apply(definition, inputs);
+  checkArgument('defineOperation: definition', definition, 'an object');
+  return (tape, ...inputs) => {
+    checkOperands(definition.name, tape);
+    return tape.apply(definition, inputs);
+  };
 }

@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import type { DType, Shape } from './contract.js';
 import { GpuError } from './errors.js';
 
@@ -56,6 +57,7 @@ export function formatShape(shape: Shape): string {
 
 /** @throws GpuError GPU_SHAPE_MISMATCH, its message beginning with `what`. */
 export function checkShape(shape: Shape, what: string): void {
+  checkArgument(`${what}: shape`, shape, 'a list');
   if (shape.length > MAX_RANK) {
     throw new GpuError(
       'GPU_SHAPE_MISMATCH',

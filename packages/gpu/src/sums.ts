@@ -1,3 +1,4 @@
+import { checkArgument, checkOperands } from './argument-check.js';
 import type { Shape } from './contract.js';
 import { GpuError } from './errors.js';
 import { element, expression } from './expression.js';
@@ -12,27 +13,22 @@ import type { Tape, Tensor } from './tensor.js';
  * @param axes from 0, each once. @default all of them: one number
  * @throws GpuError GPU_SHAPE_MISMATCH for axes that the tensor does not have.
  */
-export function sum(
-  tape: Tape,
-  a: Tensor,
-  axes: readonly number[] = [...a.shape.keys()],
-): Tensor {
+export function sum(tape: Tape, a: Tensor, axes?: readonly number[]): Tensor {
+  checkOperands('sum', tape, { a });
   return tape.map(COPY, [sumsOf(tape, a, axes)])[0] as Tensor; // a part could not be an output
 }
 
 /** `sum`, divided by how many elements were added. */
-export function mean(
-  tape: Tape,
-  a: Tensor,
-  axes: readonly number[] = [...a.shape.keys()],
-): Tensor {
+export function mean(tape: Tape, a: Tensor, axes?: readonly number[]): Tensor {
+  checkOperands('mean', tape, { a });
   const sums = sumsOf(tape, a, axes);
-  const count = elementCount(axes.map((axis) => a.shape[axis] ?? 1));
+  const count = elementCount(axes?.map((axis) => a.shape[axis] ?? 1) ?? a.shape);
   const share = expression((x) => element.divide(x, count));
   return tape.map(share, [sums])[0] as Tensor; // one result
 }
 
-function sumsOf(tape: Tape, a: Tensor, axes: readonly number[]): Tensor {
+function sumsOf(tape: Tape, a: Tensor, axes: readonly number[] = [...a.shape.keys()]): Tensor {
+  checkArgument('a sum: axes', axes, 'a list');
   const { shape } = a;
   if (new Set(axes).size < axes.length || axes.some((axis) => shape[axis] === undefined)) {
     const message = `a sum of ${formatShape(shape)} along axes ${formatShape(axes)}: each is ` +

@@ -20,7 +20,7 @@ function run(shape: number[], elements: number[], build: Build): [readonly numbe
 
 const gradientOf = (build: Build): Build => (t, a) =>
   t.gradients({ losses: build(t, a), of: [a] })[0] as Tensor;
-const mapOf = (name: 'gelu' | 'silu' | 'sigmoid' | 'tanh'): Build => (t, a) =>
+const mapOf = (name: 'gelu' | 'silu' | 'sigmoid' | 'tanh' | 'rowSum' | 'rowMax'): Build => (t, a) =>
   t.map(expression((x) => element[name](x)), [a])[0] as Tensor;
 
 test.each(['gelu', 'silu', 'tanh'] as const)('a product with %s and a residual', (activation) => {
@@ -39,6 +39,9 @@ test.each(['sigmoid', 'silu'] as const)('%s has a gradient where e^−x overflow
 test.each<[string, number, Build]>([
   ['reduce', 3, (t, a) => t.reduce(a, 'max')],
   ['the gradient of reduce', 1, gradientOf((t, a) => t.reduce(a, 'sum'))],
+  ['rowSum', 3, mapOf('rowSum')],
+  ['the gradient of rowSum', 1, gradientOf(mapOf('rowSum'))],
+  ['the gradient of rowMax', 1, gradientOf(mapOf('rowMax'))],
   ['argmax', 0, (t, a) => t.argmax(a)],
   ['softmax', 1, (t, a) => t.softmax(a)],
   ['the gradient of softmax', 0, gradientOf((t, a) => t.softmax(a))],

@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import { LOGARITHM } from './named-expressions.js';
 import { checkDtype, checkMask, checkOptions, factorDtype, headSize } from './operand-check.js';
 import type { ProgramBuilder } from './program-builder.js';
@@ -37,9 +38,14 @@ export class TapeAttentions implements Pick<Tape, 'attention' | 'attentionGradie
   }
 
   attentionGradient(gradient: Tensor, qkv: Tensor, results: AttentionResults): Tensor {
+    checkArgument('attentionGradient: results', results, 'an object');
+    this.#values.own('attentionGradient: qkv', qkv);
+    this.#values.own('attentionGradient: results.out', results.out);
+    this.#values.own('attentionGradient: results.logSum', results.logSum);
+    if (results.mask !== undefined) this.#values.own('attentionGradient: mask', results.mask);
     const { heads, causal, mask, factor } = results;
     this.#values.expect('attentionGradient: gradient', gradient, results.out.shape, qkv.dtype);
-    const out = this.#values.result(this.#values.own('attentionGradient: qkv', qkv).shape);
+    const out = this.#values.result(qkv.shape);
     const reads = { gradient: gradient.id, qkv: qkv.id, output: results.out.id };
     const ids = { ...reads, logSum: results.logSum.id, out: out.id };
     const added = mask === undefined ? {} : { mask: mask.id };

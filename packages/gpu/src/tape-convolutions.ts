@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import type { Shape, Windows } from './contract.js';
 import { checkDtype, mismatch } from './operand-check.js';
 import type { ProgramBuilder } from './program-builder.js';
@@ -19,6 +20,7 @@ export class TapeConvolutions implements Pick<Tape, 'conv2d' | 'conv2dGradient' 
   }
 
   conv2d(image: Tensor, filter: Tensor, options: WindowProductOptions): Tensor {
+    checkArgument('conv2d: options', options, 'an object');
     const { bias, activation = 'none' } = options;
     const { shape, depth } = this.#windowsOf('conv2d', image, options);
     const n = this.#filter('conv2d', filter, depth);
@@ -32,6 +34,7 @@ export class TapeConvolutions implements Pick<Tape, 'conv2d' | 'conv2dGradient' 
 
   conv2dGradient(gradient: Tensor, filter: Tensor, windows: Windows, inner: Shape): Tensor {
     const what = 'conv2dGradient';
+    checkShape(inner, what);
     const images = [this.#values.own(`${what}: gradient`, gradient).shape[0] ?? 0, ...inner];
     checkShape(images, what);
     const { shape, depth } = countsOf(what, windows, images);
@@ -47,11 +50,14 @@ export class TapeConvolutions implements Pick<Tape, 'conv2d' | 'conv2dGradient' 
     image: Tensor,
     gradient: Tensor,
     windows: Windows,
-    { edges, sum = false }: ShardOptions,
+    options: ShardOptions,
   ): Tensor {
+    checkArgument('shardConv2d: options', options, 'an object');
+    const { edges, sum = false } = options;
+    checkArgument('shardConv2d: edges', edges, 'a list');
     const what = 'shardConv2d';
     const { shape, depth } = this.#windowsOf(what, image, windows);
-    const n = gradient.shape.at(-1) ?? 0;
+    const n = this.#values.own(`${what}: gradient`, gradient).shape.at(-1) ?? 0;
     this.#values.expect(`${what}: gradient`, gradient, [...shape, n]);
     if (sum) checkShards(edges.length - 1);
     const out = this.#values.result(sum ? [depth, n] : [edges.length - 1, depth, n]);
@@ -75,5 +81,6 @@ export class TapeConvolutions implements Pick<Tape, 'conv2d' | 'conv2dGradient' 
 }
 
 function countsOf(what: string, windows: Windows, images: Shape): WindowCounts {
+  checkArgument(`${what}: windows`, windows, 'an object');
   return countWindows(windows, images, (message) => mismatch(`${what}: ${message}`));
 }

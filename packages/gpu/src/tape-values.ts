@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import type { DType, Shape, ValueId } from './contract.js';
 import { GpuError } from './errors.js';
 import { checkDtype, checkRank, mismatch } from './operand-check.js';
@@ -56,6 +57,7 @@ export class TapeValues {
   }
 
   own(what: string, tensor: Tensor): Tensor {
+    checkArgument(what, tensor, 'a tensor');
     if (this.#tensors.get(tensor.id) === tensor) return tensor;
     throw new GpuError('GPU_PROGRAM_INVALID', `${what}: a tensor of another tape`);
   }

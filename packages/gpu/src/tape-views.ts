@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import type { Shape } from './contract.js';
 import { checkCount, checkDtype, joinedShape, mismatch } from './operand-check.js';
 import type { ProgramBuilder } from './program-builder.js';
@@ -19,7 +20,7 @@ export class TapeViews implements Pick<Tape, 'part' | 'view' | 'viewGradient' | 
 
   part(whole: Tensor, offset: number, shape: Shape): Tensor {
     checkShape(shape, 'part');
-    const count = elementCount(this.#values.own('part', whole).shape);
+    const count = elementCount(this.#values.own('part: whole', whole).shape);
     const end = offset + elementCount(shape);
     if (!Number.isSafeInteger(offset) || offset < 0 || end > count) {
       mismatch(`part: elements ${offset} to ${end} of ${formatShape(whole.shape)}`);
@@ -31,8 +32,10 @@ export class TapeViews implements Pick<Tape, 'part' | 'view' | 'viewGradient' | 
     return tensor;
   }
 
-  view(a: Tensor, view: View, shape: Shape = view.sizes, of: ViewOf = 'samples'): Tensor {
-    const { shape: whole, dtype } = this.#values.own('view', a);
+  view(a: Tensor, view: View, into?: Shape, of: ViewOf = 'samples'): Tensor {
+    checkArgument('view: view', view, 'a view');
+    const shape = into ?? view.sizes;
+    const { shape: whole, dtype } = this.#values.own('view: a', a);
     const source = of === 'all' ? this.part(a, 0, [1, elementCount(whole)]) : a;
     const [batch, ...inner] = source.shape;
     if (batch === undefined) return mismatch('view: (), it needs a first axis');
@@ -44,7 +47,9 @@ export class TapeViews implements Pick<Tape, 'part' | 'view' | 'viewGradient' | 
   }
 
   viewGradient(gradient: Tensor, view: View, shape: Shape): Tensor {
-    const { shape: viewed, dtype } = this.#values.own('viewGradient', gradient);
+    checkArgument('viewGradient: view', view, 'a view');
+    checkShape(shape, 'viewGradient');
+    const { shape: viewed, dtype } = this.#values.own('viewGradient: gradient', gradient);
     checkDtype('viewGradient', dtype, 'f32');
     const [batch, ...inner] = viewed;
     if (batch === undefined) return mismatch('viewGradient: (), it needs a first axis');

@@ -133,7 +133,7 @@ const refusals: readonly [string, (tape: Tape) => unknown, string, string][] = [
     'a tensor of another tape',
     (tape) => tape.relu(createTape().input([1])),
     'GPU_PROGRAM_INVALID',
-    'map: input 0: a tensor of another tape',
+    'relu: a: a tensor of another tape',
   ],
   [
     'an input as output',
@@ -159,7 +159,5 @@ test('a result of functions of rows is one number for each row, or as wide as is
   const of = expression((a) => [element.rowSum(a), element.subtract(a, element.rowMax(a)), 2]);
   expect(tape.map(of, [x]).map(({ shape }) => shape)).toEqual([[4, 1], [4, 6], [4, 1]]);
   expect(tape.map(of, [x], [1, 6]).map(({ shape }) => shape)).toEqual([[4, 6], [4, 6], [4, 6]]);
-  expect(() => tape.map(of, [tape.input([])])).toThrow(
-    'map of rows: the result is (), it has one dimension or more',
-  );
+  expect(tape.map(of, [tape.input([])]).map(({ shape }) => shape)).toEqual([[], [], []]);
 });

@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import type { DType, Expression, Program, Shape } from './contract.js';
 import { GpuError } from './errors.js';
 import type { Group } from './gradients.js';
@@ -6,7 +7,7 @@ import { ACTIVATIONS, ADD, RELU } from './named-expressions.js';
 import { readsRows, rowNumbers } from './expression.js';
 import { operandsOf } from './operands.js';
 import {
-  checkDtype, checkLabel, checkOptions, checkRank, checkStream, factorDtype, leadingAxes, mismatch,
+  checkDtype, checkOptions, checkStream, factorDtype, leadingAxes, mismatch,
 } from './operand-check.js';
 import type { OperationDefinition } from './operation.js';
 import { ProgramBuilder } from './program-builder.js';
@@ -16,11 +17,10 @@ import {
 } from './shape.js';
 import { TapeAttentions } from './tape-attentions.js';
 import { TapeConvolutions } from './tape-convolutions.js';
+import { TapeRows } from './tape-rows.js';
 import { TapeValues } from './tape-values.js';
 import { TapeViews } from './tape-views.js';
-import type {
-  GradientRequest, MatmulOptions, NormalizeOptions, Tape, Tensor, UniformOptions,
-} from './tensor.js';
+import type { GradientRequest, MatmulOptions, Tape, Tensor, UniformOptions } from './tensor.js';
 import { reshape } from './views.js';
 
 const TRANSPOSES = ['transposeA', 'transposeB'];
@@ -47,6 +47,17 @@ class RecordingTape implements Tape {
   readonly attention: Tape['attention'] = (...of) => this.#attentions.attention(...of);
   readonly attentionGradient: Tape['attentionGradient'] = (...of) =>
     this.#attentions.attentionGradient(...of);
+  readonly #rows = new TapeRows(this, this.#builder, this.#values);
+  readonly argmax: Tape['argmax'] = (...of) => this.#rows.argmax(...of);
+  readonly softmaxCrossEntropy: Tape['softmaxCrossEntropy'] = (...of) =>
+    this.#rows.softmaxCrossEntropy(...of);
+  readonly reduce: Tape['reduce'] = (...of) => this.#rows.reduce(...of);
+  readonly softmax: Tape['softmax'] = (...of) => this.#rows.softmax(...of);
+  readonly softmaxGradient: Tape['softmaxGradient'] = (...of) =>
+    this.#rows.softmaxGradient(...of);
+  readonly normalize: Tape['normalize'] = (...of) => this.#rows.normalize(...of);
+  readonly normalizeGradient: Tape['normalizeGradient'] = (...of) =>
+    this.#rows.normalizeGradient(...of);
   readonly #views = new TapeViews(this.#builder, this.#values);
   readonly part: Tape['part'] = (...of) => this.#views.part(...of);
   readonly view: Tape['view'] = (...of) => this.#views.view(...of);
@@ -82,7 +93,7 @@ class RecordingTape implements Tape {
 
   #product(a: Tensor, b: Tensor, options: MatmulOptions, activation: 'none' | 'relu'): Tensor {
     const { bias, transposeA = false, transposeB = false } = options;
-    const dtype = factorDtype(a);
+    const dtype = factorDtype(this.#values.own('matmul: a', a));
     const rows = transposeA ? [] : this.#values.rows('matmul: a', a, dtype, 2);
     const [m, k] = transposeA ? this.#values.matrix('matmul: a', a, true, dtype) : rowsOf(rows);
     const [kOfB, n] = options.packedColumns === undefined
@@ -101,6 +112,7 @@ class RecordingTape implements Tape {
   }
 
   pack(b: Tensor, options: Pick<MatmulOptions, 'transposeB'> = {}): Tensor {
+    checkOptions('pack', options, ['transposeB']);
     const { transposeB = false } = options;
     const [k, n] = this.#values.matrix('pack', b, transposeB, 'bf16');
     const out = this.#values.result(packedShape(k, n), 'bf16');
@@ -128,6 +140,9 @@ class RecordingTape implements Tape {
   }
 
   map(expression: Expression, inputs: readonly Tensor[], into: Shape = []): readonly Tensor[] {
+    checkArgument('map: expression', expression, 'an expression');
+    checkArgument('map: inputs', inputs, 'a list');
+    checkShape(into, 'map');
     if (inputs.length !== expression.inputs) {
       const message = `map: ${inputs.length} tensors, the expression takes ${expression.inputs}`;
       throw new GpuError('GPU_PROGRAM_INVALID', message);
@@ -140,7 +155,9 @@ class RecordingTape implements Tape {
     const shape = broadcastShape([...shapes, into]) ??
       mismatch(`map: ${shapes.map(formatShape).join(' and ')} do not fit each other: aligned at ` +
         'the last axis, sizes are equal or 1');
-    if (readsRows(expression)) checkRank('map of rows: the result', shape, 1);
+    if (readsRows(expression) && shape.length === 0) {
+      return this.map(expression, inputs, [1]).map((row) => reshape(this, row, [], 'all'));
+    }
     const perRow = rowNumbers(expression);
     const outs = expression.results.map((result) =>
       this.#values.result(perRow[result] === true && into.length === 0 ? onePerRow(shape) : shape));
@@ -150,14 +167,17 @@ class RecordingTape implements Tape {
   }
 
   add(a: Tensor, b: Tensor): Tensor {
-    return this.map(ADD, [a, b])[0] as Tensor; // one result
+    const terms = [this.#values.own('add: a', a), this.#values.own('add: b', b)];
+    return this.map(ADD, terms)[0] as Tensor; // one result
   }
 
   relu(a: Tensor): Tensor {
-    return this.map(RELU, [a])[0] as Tensor; // one result
+    return this.map(RELU, [this.#values.own('relu: a', a)])[0] as Tensor; // one result
   }
 
   shardMatmul(a: Tensor, b: Tensor, edges: readonly number[], sum = false): Tensor {
+    this.#values.own('shardMatmul: a', a);
+    checkArgument('shardMatmul: edges', edges, 'a list');
     const [rows, k] = rowsOf(this.#values.rows('shardMatmul: a', a, factorDtype(a), 2));
     const [rowsOfB, n] = rowsOf(this.#values.rows('shardMatmul: b', b, factorDtype(a), 2));
     if (rows !== rowsOfB) mismatch(`shardMatmul: a has ${rows} rows and b has ${rowsOfB}`);
@@ -169,94 +189,15 @@ class RecordingTape implements Tape {
   }
 
   shardColumnSum(a: Tensor, edges: readonly number[]): Tensor {
-    const [, ...rest] = this.#values.own('shardColumnSum', a).shape;
+    checkArgument('shardColumnSum: edges', edges, 'a list');
+    const [, ...rest] = this.#values.own('shardColumnSum: a', a).shape;
     const out = this.#values.result([edges.length - 1, ...rest]);
     this.#builder.push({ kind: 'shardColumnSum', a: a.id, out: out.id, edges: [...edges] });
     return out;
   }
 
-  argmax(a: Tensor): Tensor {
-    if (a.shape.length === 0) return this.argmax(this.#row(a));
-    const out = this.#values.result(this.#values.rows('argmax: a', a).slice(0, -1), 'i32');
-    this.#builder.push({ kind: 'argmax', a: a.id, out: out.id });
-    return out;
-  }
-
-  softmaxCrossEntropy(
-    logits: Tensor,
-    labels: Tensor,
-    { scale, ignoreLabel }: { readonly scale: number; readonly ignoreLabel?: number | undefined },
-  ): { readonly losses: Tensor; readonly gradient: Tensor } {
-    const shape = this.#values.rows('softmaxCrossEntropy: logits', logits);
-    const what = `softmaxCrossEntropy of logits ${formatShape(shape)}: labels`;
-    this.#values.expect(what, labels, shape.slice(0, -1), 'i32');
-    const losses = this.#values.result(shape.slice(0, -1));
-    const gradient = this.#values.result(shape);
-    const ids = { logits: logits.id, labels: labels.id, losses: losses.id, gradient: gradient.id };
-    checkLabel('softmaxCrossEntropy', ignoreLabel);
-    const ignored = ignoreLabel === undefined ? {} : { ignoreLabel };
-    this.#builder.push({ kind: 'softmaxCrossEntropy', ...ids, scale, ...ignored });
-    return { losses, gradient };
-  }
-
-  reduce(a: Tensor, how: 'sum' | 'max'): Tensor {
-    if (a.shape.length === 0) return this.reduce(this.#row(a), how);
-    const out = this.#values.result(this.#values.rows('reduce: a', a).slice(0, -1));
-    this.#builder.push({ kind: 'reduce', a: a.id, out: out.id, how });
-    return out;
-  }
-
-  softmax(a: Tensor, options: { readonly log?: boolean } = {}): Tensor {
-    checkOptions('softmax', options, ['log']);
-    if (a.shape.length === 0) return reshape(this, this.softmax(this.#row(a), options), [], 'all');
-    const { log = false } = options;
-    const out = this.#values.result(this.#values.rows('softmax: a', a));
-    this.#builder.push({ kind: 'softmax', a: a.id, out: out.id, log });
-    return out;
-  }
-
-  softmaxGradient(gradient: Tensor, output: Tensor, { log }: { readonly log: boolean }): Tensor {
-    const shape = this.#values.rows('softmaxGradient: output', output);
-    this.#values.expect('softmaxGradient: gradient', gradient, shape);
-    const out = this.#values.result(shape);
-    const ids = { gradient: gradient.id, output: output.id, out: out.id };
-    this.#builder.push({ kind: 'softmaxGradient', ...ids, log });
-    return out;
-  }
-
-  normalize(a: Tensor, options: NormalizeOptions = {}): { out: Tensor; scale: Tensor } {
-    checkOptions('normalize', options, ['centered', 'epsilon']);
-    if (a.shape.length === 0) {
-      const row = this.normalize(this.#row(a), options);
-      return { ...row, out: reshape(this, row.out, [], 'all') };
-    }
-    const { centered = true, epsilon = 1e-5 } = options;
-    const shape = this.#values.rows('normalize: a', a);
-    const out = this.#values.result(shape);
-    const scale = this.#values.result(shape.slice(0, -1));
-    const ids = { a: a.id, out: out.id, scale: scale.id };
-    this.#builder.push({ kind: 'normalize', ...ids, centered, epsilon });
-    return { out, scale };
-  }
-
-  /** A tensor of rank 0 as a row of one element. */
-  #row(a: Tensor): Tensor {
-    return reshape(this, a, [1], 'all');
-  }
-
-  normalizeGradient(
-    gradient: Tensor,
-    results: { readonly out: Tensor; readonly scale: Tensor; readonly centered: boolean },
-  ): Tensor {
-    this.#values.expect('normalizeGradient: gradient', gradient, results.out.shape);
-    const out = this.#values.result(gradient.shape);
-    const ids = { gradient: gradient.id, output: results.out.id, scale: results.scale.id };
-    const { centered } = results;
-    this.#builder.push({ kind: 'normalizeGradient', ...ids, out: out.id, centered });
-    return out;
-  }
-
   gather(table: Tensor, indices: Tensor): Tensor {
+    this.#values.own('gather: table', table);
     const [, columns] = this.#values.matrix('gather: table', table, false, table.dtype);
     const { shape, dtype } = this.#values.own('gather: indices', indices);
     checkDtype('gather: indices', dtype, 'i32');
@@ -268,8 +209,11 @@ class RecordingTape implements Tape {
   shardScatter(
     gradient: Tensor,
     indices: Tensor,
-    { count, edges }: { readonly count: number; readonly edges: readonly number[] },
+    options: { readonly count: number; readonly edges: readonly number[] },
   ): Tensor {
+    checkArgument('shardScatter: options', options, 'an object');
+    const { count, edges } = options;
+    checkArgument('shardScatter: edges', edges, 'a list');
     const shape = this.#values.rows('shardScatter: gradient', gradient);
     this.#values.expect('shardScatter: indices', indices, shape.slice(0, -1), 'i32');
     const out = this.#values.result([edges.length - 1, count, shape.at(-1) ?? 0]);
@@ -279,13 +223,15 @@ class RecordingTape implements Tape {
   }
 
   cast(a: Tensor, dtype: DType): Tensor {
-    const { shape } = this.#values.own('cast', a);
+    const { shape } = this.#values.own('cast: a', a);
     const out = this.#values.result(shape, dtype);
     this.#builder.push({ kind: 'cast', a: a.id, out: out.id });
     return out;
   }
 
   uniform(draws: Tensor, shape: Shape, options: UniformOptions): Tensor {
+    checkShape(shape, 'uniform');
+    checkArgument('uniform: options', options, 'an object');
     const { seed, stream = 0 } = options;
     checkStream('uniform', seed, stream);
     const { shape: found, dtype } = this.#values.own('uniform: draws', draws);
@@ -300,7 +246,9 @@ class RecordingTape implements Tape {
   }
 
   apply(definition: OperationDefinition, inputs: readonly Tensor[]): Tensor {
-    for (const input of inputs) this.#values.own(definition.name, input);
+    checkArgument('apply: forward', definition?.forward, 'a function');
+    checkArgument('apply: inputs', inputs, 'a list');
+    for (const input of inputs) this.#values.own(`${definition.name}: an input`, input);
     const { name } = definition;
     const span = this.#span(name, () => definition.forward(this, ...inputs));
     this.#groups.push({ ...span, definition, inputs });
@@ -308,6 +256,7 @@ class RecordingTape implements Tape {
   }
 
   checkpoint(record: () => Tensor): Tensor {
+    checkArgument('checkpoint: record', record, 'a function');
     const name = 'checkpoint';
     const before = this.#builder.valueCount;
     const span = this.#span(name, record);
@@ -317,14 +266,14 @@ class RecordingTape implements Tape {
       const message = `${name}: a value of role ${role} is made inside it, and would be made again`;
       throw new GpuError('GPU_PROGRAM_INVALID', message);
     }
-    this.#groups.push({ ...span, again: () => this.#values.own(name, record()) });
+    this.#groups.push({ ...span, again: () => this.#values.own(`${name}: its result`, record()) });
     return span.result;
   }
 
   /** What `record` records, as one group; groups inside it are forgotten. */
   #span(name: string, record: () => Tensor): Pick<Group, 'name' | 'result' | 'from' | 'to'> {
     const from = this.#builder.ops.length;
-    const result = this.#values.own(name, record());
+    const result = this.#values.own(`${name}: its result`, record());
     const own = this.#builder.ops.slice(from);
     if (!own.some((op) => operandsOf(op).writes.includes(result.id))) {
       const message = `${name}: its result is of none of the operations it recorded`;
@@ -336,17 +285,22 @@ class RecordingTape implements Tape {
   }
 
   detach(a: Tensor): Tensor {
-    const detached = this.part(a, 0, a.shape);
+    const detached = this.part(a, 0, this.#values.own('detach: a', a).shape);
     this.#values.markConstant(detached.id);
     return detached;
   }
 
   noGrad<Result>(record: () => Result): Result {
+    checkArgument('noGrad: record', record, 'a function');
     return this.#values.given(record);
   }
 
   gradients(request: GradientRequest): readonly Tensor[] {
-    for (const tensor of [request.losses, request.of].flat()) this.#values.own('gradients', tensor);
+    checkArgument('gradients: request', request, 'an object');
+    const { losses, of, edges = [] } = request;
+    checkArgument('gradients: of', of, 'a list');
+    checkArgument('gradients: edges', edges, 'a list');
+    for (const tensor of [losses, of].flat()) this.#values.own('gradients: a value', tensor);
     return appendGradients(this, {
       ops: this.#builder.ops,
       tensorOf: (id) => this.#values.known(id),
@@ -358,7 +312,7 @@ class RecordingTape implements Tape {
   }
 
   output(tensor: Tensor): Tensor {
-    this.#builder.markOutput(this.#values.own('output', tensor).id);
+    this.#builder.markOutput(this.#values.own('output: a', tensor).id);
     return tensor;
   }
 

@@ -1,3 +1,4 @@
+import { checkArgument, checkOperands } from './argument-check.js';
 import type { Shape } from './contract.js';
 import { GpuError } from './errors.js';
 import { checkOptions } from './operand-check.js';
@@ -20,6 +21,8 @@ export function reshape(
   shape: Shape,
   of: ViewOf = 'samples',
 ): Tensor {
+  checkOperands('reshape', tape, { a });
+  checkShape(shape, 'reshape');
   const count = elementCount(of === 'all' ? a.shape : a.shape.slice(1));
   return tape.view(a, { offset: 0, sizes: [count], strides: [1] }, shape, of);
 }
@@ -34,6 +37,8 @@ export function transpose(
   a: Tensor,
   order: readonly number[],
 ): Tensor {
+  checkOperands('transpose', tape, { a });
+  checkArgument('transpose: order', order, 'a list');
   const first = order.includes(0) || a.shape.length === 0 ? 0 : 1;
   const named = order.toSorted((x, y) => x - y);
   if (order.length !== a.shape.length - first ||
@@ -52,6 +57,7 @@ export function transpose(
 
 /** `a` repeated along the axes of `shape` that it lacks or has of size 1. */
 export function broadcastTo(tape: Pick<Tape, 'view'>, a: Tensor, shape: Shape): Tensor {
+  checkOperands('broadcastTo', tape, { a });
   checkShape(shape, 'broadcastTo');
   if (!broadcasts(a.shape, shape)) {
     fail(`broadcastTo: ${formatShape(a.shape)} does not fit ${formatShape(shape)}: aligned at ` +
@@ -75,6 +81,7 @@ export interface SliceOptions {
 
 /** @throws GpuError GPU_SHAPE_MISMATCH for indices that the axis does not have. */
 export function slice(tape: Pick<Tape, 'view'>, a: Tensor, options: SliceOptions): Tensor {
+  checkOperands('slice', tape, { a });
   checkOptions('slice', options, ['axis', 'from', 'to', 'step']);
   const { axis, from, to, step = 1 } = options;
   const size = sizeOf('slice', a, axis);
@@ -108,6 +115,9 @@ export function pad(
   a: Tensor,
   margins: readonly PadOptions[],
 ): Tensor {
+  checkOperands('pad', tape, { a });
+  checkArgument('pad: margins', margins, 'a list');
+  for (const margin of margins) checkOptions('pad', margin, ['axis', 'before', 'after']);
   for (const { axis } of margins) sizeOf('pad', a, axis);
   if (margins.some(({ axis }) => axis === 0)) {
     const sample = reshape(tape, a, [1, ...a.shape], 'all');
@@ -136,10 +146,12 @@ export function pad(
  * @throws GpuError GPU_SHAPE_MISMATCH unless the other axes are alike.
  */
 export function concat(
-  tape: Pick<Tape, 'concat'>,
+  tape: Pick<Tape, 'view' | 'concat'>,
   tensors: readonly Tensor[],
   axis: number,
 ): Tensor {
+  checkOperands('concat', tape);
+  checkArgument('concat: tensors', tensors, 'a list');
   const [first] = tensors;
   if (first === undefined || tensors.length === 1) return first ?? fail('concat of no tensors');
   // In halves, so that no element is copied more than log₂ times.

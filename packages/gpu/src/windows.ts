@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import type { Shape, Windows } from './contract.js';
 import { formatShape, MAX_ELEMENTS } from './shape.js';
 
@@ -18,6 +19,9 @@ export function countWindows(
   const [batch = 0, height = 0, width = 0, channels = 0] = images;
   if (images.length !== 4) {
     fail(`the image is ${formatShape(images)}, it is (batch, rows, columns, channels)`);
+  }
+  for (const [name, pair] of Object.entries({ size, stride, padding })) {
+    checkArgument(`windows: ${name}`, pair, 'a list');
   }
   const [[above, beside], [down, across]] = [padding, stride];
   if (!areFrom(1, [...size, ...stride]) || !areFrom(0, padding)) {

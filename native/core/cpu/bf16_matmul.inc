@@ -116,11 +116,8 @@ void bf16Matmul(const Bf16MatmulTask& task) {
   packed.relu = task.relu;
   packed.packA = task.packA;
   packed.packB = task.packB;
-  Block block{};
+  Block block = packedBlock();
   const bool inPlace = readsPanels(task);
-  block.packsA = block.packsB = true;
-  block.tileRows = kTileRows;
-  block.panelColumns = kTileColumns;
   const int64_t blockColumns = inPlace ? kPanelsInPlace * kPanelColumns
                                : task.packed ? kBlockColumns / kPanelColumns * kPanelColumns
                                              : kBlockColumns;

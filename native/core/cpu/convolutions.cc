@@ -85,7 +85,7 @@ void runConv2d(Engine& engine, const Op& op, const Piece& piece) {
       gatherWindows(windows, operand(program, op, 0).f32(), part, numbers, gathered);
       task.out = out.f32() + part.from * n;
       task.m = part.size();
-      task.keepsB = part.from > own.from;
+      task.reuse = part.from > own.from ? Reuse::again : Reuse::first;
       engine.level->kernels->matmul(task);
     });
   } while (numbers.to < windows.depth);
@@ -120,7 +120,7 @@ void runConv2dGradient(Engine& engine, const Op& op, const Piece& piece) {
     if (engine.lanes.stopped(piece.lane)) return;
     task.a = operand(program, op, 0).f32() + part.from * task.k;
     task.m = part.size();
-    task.keepsB = part.from > own.from;
+    task.reuse = part.from > own.from ? Reuse::again : Reuse::first;
     engine.level->kernels->matmul(task);
     addWindows(windows, products, part, out.f32());
   });

@@ -39,6 +39,10 @@ struct Finished {
   void* context = nullptr;
 };
 
+// Of products in a row with one b, n and k, none of more rows than the one before, between which
+// packB does not change: what the first has packed there may be read again.
+enum class Reuse : uint8_t { none, first, again };
+
 inline constexpr int64_t kBandsDepthMax = 512;
 inline constexpr int64_t kBandsColumnsMax = 1008;
 
@@ -61,9 +65,8 @@ struct ProductTask {
   bool packed = false;
   // Of f32 only: out holds the chains of earlier k, which go on.
   bool resumes = false;
-  // Of f32 only: b, n and k are those of the product before, m is no more than its, and packB has
-  // not changed, so that what is packed there may be read again.
-  bool keepsB = false;
+  // Of f32 only.
+  Reuse reuse = Reuse::none;
   // Of f32 only: where not null, laid out as out and added after the activation.
   const float* residual = nullptr;
   Bands bands = {};

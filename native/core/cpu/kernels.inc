@@ -2,8 +2,9 @@
 // spread, add, sub, mul, div, fma, squareRoot, magnitude, roundDown, pickGreater(x, y, a, b) =
 // x > y ? a : b, allGreater(x, y), atLeast(x, min) and atMost(x, max), which are x beside a NaN,
 // larger(x, y) and smaller(x, y), which are NaN where either is and of equal numbers y,
-// powerOfTwo(n) for integers -126 <= n <= 127, transposeBlock. Each level_*.cc includes this file
-// inside its own anonymous namespace (KERNELS-H2); it includes nothing from a standard library.
+// powerOfTwo(n) for integers -126 <= n <= 127, transposeBlock, storeStreaming of an aligned vector,
+// which other threads see after endStreaming. Each level_*.cc includes this file inside its own
+// anonymous namespace (KERNELS-H2); it includes nothing from a standard library.
 
 constexpr bool kPairs = false;
 

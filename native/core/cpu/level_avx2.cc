@@ -50,6 +50,9 @@ inline Vector powerOfTwo(Vector n) {
   return _mm256_castsi256_ps(_mm256_slli_epi32(bits, 23));
 }
 
+inline void storeStreaming(float* to, Vector x) { _mm256_stream_ps(to, x); }
+inline void endStreaming() { _mm_sfence(); }
+
 #include "store.inc"
 
 #include "transpose8.inc"

@@ -60,6 +60,8 @@ inline Vector powerOfTwo(Vector n) {
 
 #include "transpose8.inc"
 
+#include "cached_stores.inc"
+
 #include "kernels.inc"
 
 }  // namespace

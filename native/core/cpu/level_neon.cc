@@ -60,6 +60,8 @@ inline void transposeBlock(const float* from, int64_t stride, float* to, int64_t
   store(to + 3 * toStride, vcombine_f32(vget_high_f32(low.val[1]), vget_high_f32(high.val[1])));
 }
 
+#include "cached_stores.inc"
+
 #include "kernels.inc"
 
 }  // namespace

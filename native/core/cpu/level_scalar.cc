@@ -49,6 +49,8 @@ inline Vector powerOfTwo(Vector n) {
 
 inline void transposeBlock(const float* from, int64_t, float* to, int64_t) { *to = *from; }
 
+#include "cached_stores.inc"
+
 #include "kernels.inc"
 
 }  // namespace

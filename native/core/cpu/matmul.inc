@@ -121,9 +121,57 @@ void rowProduct(const MatmulTask& task) {
   finish(task, 0, 1);
 }
 
+// Few rows, a block of which stays in the second cache, by a large b that tiles cannot read in
+// place. A panel of kStreamDepth leaves room for rows of a in the first cache.
+constexpr int64_t kStreamRowsMax = 144;
+constexpr int64_t kStreamDepth = 320;
+constexpr int64_t kStreamFloatsMin = 1 << 16;
+
+inline bool streams(const MatmulTask& task) {
+  return task.m >= kPackRowsMinEvicted && task.m <= kStreamRowsMax && !task.transposeA &&
+         task.n * task.k >= kStreamFloatsMin && task.reuse == Reuse::none &&
+         task.bands.take == nullptr &&
+         (task.transposeB || evictsItself(lesser(kBlockDepth, task.k), task.strideB));
+}
+
+// packBlockB of one panel whose lines were asked for before.
+inline void packPanel(const MatmulTask& task, const Block& panel) {
+  if (task.transposeB || panel.columns < kTileColumns) return packBlockB(task, panel);
+  const float* from = elementB(task, panel.depthAt, panel.column);
+  for (int64_t k = 0; k < panel.depth; k++) {
+    copy(from + k * task.strideB, task.packB + k * kTileColumns, kTileColumns);
+  }
+}
+
+// Each panel of b is read once: it is packed into the first cache just before its tiles run.
+void streamProduct(const MatmulTask& task) {
+  Polling polling{task.poll};
+  Block panel = packedBlock();
+  panel.rows = task.m;
+  panel.packsA = false;
+  const int64_t tiles = partsOf(task.m, kTileRows);
+  const int64_t depth = wholeVectors(partsOf(task.k, partsOf(task.k, kStreamDepth)));
+  for (; panel.depthAt < task.k; panel.depthAt += depth) {
+    panel.depth = lesser(depth, task.k - panel.depthAt);
+    for (panel.column = 0; panel.column < task.n; panel.column += kTileColumns) {
+      if (polling.stopsAfter(task.m * kTileColumns * depth)) return;
+      panel.columns = lesser(kTileColumns, task.n - panel.column);
+      packPanel(task, panel);
+      const float* next = panel.column + kTileColumns < task.n
+                              ? elementB(task, panel.depthAt, panel.column + kTileColumns)
+                              : elementB(task, panel.depthAt + panel.depth, 0);
+      Lookahead ahead = task.transposeB ? lookahead(next, task.strideB, kTileColumns, depth, tiles)
+                                        : lookahead(next, task.strideB, depth, kTileColumns, tiles);
+      runPanel(task, panel, 0, &ahead);
+    }
+  }
+  finish(task, 0, task.m);
+}
+
 void matmul(const MatmulTask& task) {
   if (task.m == 0 || task.n == 0) return;
   if (task.m == 1 && !task.transposeB) return rowProduct(task);
+  if (streams(task)) return streamProduct(task);
   Polling polling{task.poll};
   Block block{};
   const bool thin = task.m <= kThinRows;
@@ -132,7 +180,8 @@ void matmul(const MatmulTask& task) {
   const int64_t depth = lesser(kBlockDepth, task.k);
   const bool near = lesser(kBlockColumns, task.n) * depth <= kNearFloats;
   block.packsA = task.n >= kPackColumnsMin && !thin && (task.transposeA || !near);
-  const bool keepsB = task.keepsB && !thin && task.n <= kBlockColumns && task.k <= kBlockDepth;
+  const bool keepsB =
+      task.reuse == Reuse::again && !thin && task.n <= kBlockColumns && task.k <= kBlockDepth;
   const bool evicted = evictsItself(depth, task.strideB);
   const int64_t ownRows = task.m / task.bands.lanes;
   block.packsB = task.transposeB || ownRows >= (evicted ? kPackRowsMinEvicted : kPackRowsMin);

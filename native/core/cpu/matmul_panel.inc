@@ -19,6 +19,15 @@ struct Block {
   const float* panel;
 };
 
+// Of whole tiles, both factors packed.
+inline Block packedBlock() {
+  Block block{};
+  block.packsA = block.packsB = true;
+  block.tileRows = kTileRows;
+  block.panelColumns = kTileColumns;
+  return block;
+}
+
 static_assert(kBandsDepthMax <= kBlockDepth &&
               kBandsColumnsMax <= kBlockColumns / kPanelColumns * kPanelColumns);
 
@@ -70,7 +79,7 @@ inline void addResidual(const MatmulTask& task, float* out, int64_t rows, int64_
   }
 }
 
-void runPanel(const MatmulTask& task, const Block& block, int64_t j) {
+void runPanel(const MatmulTask& task, const Block& block, int64_t j, Lookahead* ahead = nullptr) {
   const int64_t columns = lesser(block.panelColumns, block.columns - j);
   const int64_t padded = wholeVectors(columns);
   const bool inPlace = !block.packsB && columns == padded;
@@ -91,15 +100,19 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j) {
   const bool stepsDepth = !block.packsA && !task.transposeA;
   tile.aRow = stepsDepth ? task.strideA : 1;
   tile.aDepth = stepsDepth ? 1 : (block.packsA ? block.tileRows : task.strideA);
-  for (int64_t i = 0; i < block.rows; i += block.tileRows) {
-    const int64_t rows = lesser(block.tileRows, block.rows - i);
+  for (int64_t i = 0, rows; i < block.rows; i += rows) {
+    // The last two tiles share their rows: one of few rows has too few chains to fill the pipeline.
+    const int64_t left = block.rows - i;
+    const bool halves = !block.packsA && left > kTileRows && left < 2 * kTileRows;
+    rows = halves ? left / 2 : lesser(block.tileRows, left);
     const TileKernel kernel = kTiles.kernels[stepsDepth ? 1 : 0][rows - 1][padded / kW - 1];
     tile.a = block.packsA ? task.packA + i * block.depth
                           : elementA(task, block.row + i, block.depthAt);
     tile.out = task.out + (block.row + i) * task.strideOut + block.column + j;
-    tile.next = i + block.tileRows < block.rows
-                    ? tile.out + block.tileRows * task.strideOut
+    tile.next = rows < left
+                    ? tile.out + rows * task.strideOut
                     : task.out + block.row * task.strideOut + block.column + j + columns;
+    if (ahead != nullptr) ahead->step();
     if (columns == padded) kernel(tile);
     else runPaddedTile(kernel, tile, rows, columns, padded);
     if (last && task.residual != nullptr) addResidual(task, tile.out, rows, columns);

@@ -127,6 +127,9 @@ void blocks() {
   allTransposes(197, 70, 260);
   allTransposes(64, 64, 64);
   allTransposes(63, 65, 8);
+  // Streamed: from 13 to 144 rows, in blocks of k up to 320.
+  allTransposes(13, 128, 643);
+  checkProduct({144, 211, 321, false, true, true, true});
   checkProduct({2, 2100, 300, false, true, true, false});
   checkProduct({1, 2100, 300, false, false, true, true});
   checkProduct({9, 2100, 259, false, true, false, false});

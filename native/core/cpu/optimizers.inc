@@ -27,6 +27,14 @@ void sgd(const SgdTask& task) {
   }
 }
 
+// Nothing reads moments before the next step. From so many on they go past the caches, which spares
+// reading the lines that they overwrite.
+constexpr int64_t kStreamedMomentsMin = 1 << 15;
+
+inline bool startsLine(const float* x) {
+  return reinterpret_cast<uintptr_t>(x) % (kLineFloats * sizeof(float)) == 0;
+}
+
 void adamw(const AdamwTask& task) {
   const float* hyper = task.hyper;
   const Vector rate = spread(hyper[0]);
@@ -38,15 +46,26 @@ void adamw(const AdamwTask& task) {
   const Vector shrink = spread(hyper[0] * hyper[4]);
   const Vector scale1 = spread(hyper[5]);
   const Vector scale2 = spread(hyper[6]);
-  for (int64_t i = 0; i < task.count; i += kW) {
-    const Span span{i, lesser(kW, task.count - i)};
+  const auto update = [=](Span span, auto writeMoment) {
     const Vector p = span.read(task.parameter);
     const Vector g = span.read(task.gradient);
     const Vector first = add(mul(beta1, span.read(task.first)), mul(rest1, g));
     const Vector second = add(mul(beta2, span.read(task.second)), mul(mul(rest2, g), g));
     const Vector step = div(mul(first, scale1), add(mul(squareRoot(second), scale2), epsilon));
-    span.write(task.nextFirst, first);
-    span.write(task.nextSecond, second);
+    writeMoment(task.nextFirst, first);
+    writeMoment(task.nextSecond, second);
     span.write(task.nextParameter, sub(sub(p, mul(shrink, p)), mul(rate, step)));
+  };
+  int64_t i = 0;
+  if (task.count >= kStreamedMomentsMin && startsLine(task.nextFirst) &&
+      startsLine(task.nextSecond)) {
+    for (; i + kW <= task.count; i += kW) {
+      update({i, kW}, [=](float* to, Vector x) { storeStreaming(to + i, x); });
+    }
+    endStreaming();
+  }
+  for (; i < task.count; i += kW) {
+    const Span span{i, lesser(kW, task.count - i)};
+    update(span, [=](float* to, Vector x) { span.write(to, x); });
   }
 }

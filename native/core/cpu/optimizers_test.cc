@@ -7,6 +7,10 @@ using namespace ganglion::testing;
 
 namespace {
 
+float* lineIn(std::vector<float>& floats) {
+  return floats.data() + -reinterpret_cast<uintptr_t>(floats.data()) % 64 / sizeof(float);
+}
+
 void sgd(int64_t count) {
   const auto size = static_cast<size_t>(count);
   const std::vector<float> p = withSpecials(1, count);
@@ -27,7 +31,8 @@ void sgd(int64_t count) {
   });
 }
 
-void adamw(int64_t count) {
+// The moments begin so many floats into a line of the cache.
+void adamw(int64_t count, size_t firstAt = 0, size_t secondAt = 0) {
   const auto size = static_cast<size_t>(count);
   const std::vector<float> p = withSpecials(1, count);
   const std::vector<float> g = withSpecials(2, count);
@@ -46,12 +51,15 @@ void adamw(int64_t count) {
     nextP.push_back(p[i] - shrink * p[i] - hyper[0] * step);
   }
   forEachLevel([&](const Level& level) {
-    std::vector<float> outP(size), outM(size), outV(size);
-    level.kernels->adamw({p.data(), g.data(), m.data(), v.data(), hyper, outP.data(), outM.data(),
-                          outV.data(), count});
+    std::vector<float> outP(size), roomM(size + 32, -7.0f), roomV = roomM;
+    float* outM = lineIn(roomM) + firstAt;
+    float* outV = lineIn(roomV) + secondAt;
+    level.kernels->adamw(
+        {p.data(), g.data(), m.data(), v.data(), hyper, outP.data(), outM, outV, count});
     CHECK(differing(outP, nextP) == 0);
-    CHECK(differing(outM, nextM) == 0);
-    CHECK(differing(outV, nextV) == 0);
+    CHECK(differing({outM, outM + size}, nextM) == 0);
+    CHECK(differing({outV, outV + size}, nextV) == 0);
+    CHECK(outM[size] == -7.0f && outV[size] == -7.0f);
   });
 }
 
@@ -62,5 +70,9 @@ int main() {
     sgd(count);
     adamw(count);
   }
+  // Enough to go past the caches, which only aligned stores can.
+  adamw(32771);
+  adamw(32771, 1, 0);
+  adamw(32771, 0, 1);
   return report();
 }

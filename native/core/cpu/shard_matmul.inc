@@ -107,10 +107,7 @@ void shardMatmul(const ShardMatmulTask& task) {
   if (task.m == 0) return;
   Polling polling{task.poll};
   const ShardSum sum = sumFor(task, polling);
-  Block block{};
-  block.tileRows = kTileRows;
-  block.panelColumns = kTileColumns;
-  block.packsA = block.packsB = true;
+  Block block = packedBlock();
   for (int64_t column = 0; column < task.n; column += sum.columns) {
     block.column = column;
     block.columns = lesser(sum.columns, task.n - column);

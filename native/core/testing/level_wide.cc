@@ -72,6 +72,8 @@ inline void transposeBlock(const float* from, int64_t stride, float* to, int64_t
   }
 }
 
+#include "cpu/cached_stores.inc"
+
 #include "cpu/kernels.inc"
 
 }  // namespace

@@ -117,8 +117,12 @@ function backendOf(arena: HostArena, offset: number, sizeBytes: number): Backend
   return cpu()({ arenas: [arena], allocator: createAllocator({ arena, offset, sizeBytes }) });
 }
 
-async function setUp(definition: TrainingDefinition = small, hostMemory = true): Promise<Stage> {
-  const plan = planRun(definition, hostMemory ? 2 : 1, { hostMemory });
+async function setUp(
+  definition: TrainingDefinition = small,
+  hostMemory = true,
+  workers = hostMemory ? 2 : 1,
+): Promise<Stage> {
+  const plan = planRun(definition, workers, { hostMemory });
   const arena = createHostArena({ id: 0, sizeBytes: plan.sizeBytes });
   const store = Store.create(arena, plan.blocks, 0);
   await definition.data.load(dataMemory(store), { module: '' });
@@ -196,6 +200,20 @@ describe('coordinator', () => {
     expect(await coordinator.advance(peers, 5, always)).toMatchObject({ step: 5, redone: 3 });
     expect(store.weightsHash()).toBe(await expectedHash(5));
     expect(first.loads).toBe(4 * second.loads);
+  });
+
+  it.each([1, 4])('NUMERICS-N7: one worker, %i shards: a step is one call', async (shards) => {
+    const definition = { ...small, shards };
+    const { coordinator, peers, store, kernels } = await setUp(definition, true, 1);
+    const [kernel] = kernels as [FakeKernel];
+    const { run } = kernel.ask;
+    kernel.ask.run = async (request) => {
+      const answer = await run(request);
+      return kernel.runs.length === 2 ? restarted() : answer;
+    };
+    await coordinator.advance(peers, 3, always);
+    const { weightsHash } = await referenceRun({ definition, kernels: 1, steps: 3 });
+    expect([kernel.runs, store.weightsHash()]).toEqual([[0, 0, 0, 0], weightsHash]);
   });
 
   it('loads programs again that a restart lost between two steps', async () => {

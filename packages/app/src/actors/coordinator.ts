@@ -26,6 +26,7 @@ import { hyperOf } from '../store/hyper.js';
 import { linkRun } from '../store/run-programs.js';
 import type { RunShape } from '../store/run-programs.js';
 import type { Store } from '../store/store.js';
+import { wholeStep } from '../store/whole-step.js';
 import { ContextLost, placeOf, ResidentState } from './resident-state.js';
 import type { CopyPeer } from './resident-state.js';
 
@@ -104,6 +105,8 @@ export class Coordinator {
   readonly #options: CoordinatorOptions;
   readonly #edges: readonly number[];
   readonly #resident: ResidentState | undefined;
+  /** Whether program STAGE has the update in it. Between two calls, actors run on cold caches. */
+  readonly #isOneCall: boolean;
   #loaded: Loaded | undefined;
   #prefetch: Prefetch | undefined;
   #linked = 0;
@@ -116,6 +119,7 @@ export class Coordinator {
     this.#edges = shardEdges(batch, shards).map((edge) => edge * labelsPerSample);
     const { resident } = store.blocks;
     this.#resident = resident && new ResidentState(store, resident);
+    this.#isOneCall = options.shape.kernels === 1 && resident === undefined;
   }
 
   /**
@@ -194,7 +198,6 @@ export class Coordinator {
   ): Promise<void> {
     const store = this.#store;
     const { optimizer } = this.#options.shape;
-    const writesStore = this.#resident === undefined;
     const parity = step % 2;
     const loaded = this.#unchanged(peers) ?? await this.#load(peers);
     if (!isCurrent()) return;
@@ -203,15 +206,12 @@ export class Coordinator {
     if (step + 1 < to) this.#prefetch = prefetch(peers, step + 1);
     store.f32(store.blocks.hyper).set(hyperOf(optimizer, step + 1));
     await runAll(peers, loaded, STAGE, parity);
-    const loss = meanLoss(store.f32(store.blocks.losses), this.#edges);
+    if (!this.#isOneCall && isCurrent()) await runAll(peers, loaded, UPDATE, parity);
     if (!isCurrent()) return;
-    await settleAll(loaded.kernels.map(async (_, kernel) => {
-      await run(peers, loaded, kernel, UPDATE, parity);
-      if (writesStore && isCurrent()) store.stamp(kernel, step + 1);
-    }));
-    if (!isCurrent()) return;
-    store.keepLoss(step + 1, loss);
-    if (writesStore) store.commit(step + 1);
+    store.keepLoss(step + 1, meanLoss(store.f32(store.blocks.losses), this.#edges));
+    if (this.#resident !== undefined) return;
+    for (let kernel = 0; kernel < loaded.kernels.length; kernel += 1) store.stamp(kernel, step + 1);
+    store.commit(step + 1);
   }
 
   async #predict(peers: Peers, step: number, isCurrent: () => boolean): Promise<void> {
@@ -259,6 +259,7 @@ export class Coordinator {
       if (incarnations[kernel] === incarnation) return;
       const programs: readonly BoundProgram[] = [bound.stage, bound.update, ...bound.forwards];
       for (const [id, { program, bindings }] of programs.entries()) {
+        if (id === UPDATE && this.#isOneCall) continue;
         const places = bindings.map((set) => set.map(placeOf));
         resultOf(await actor.ask.load({ id, program, bindings: places }));
       }
@@ -272,7 +273,10 @@ export class Coordinator {
     const { shape, sizes } = this.#options;
     const programs = linkRun(segments, shape);
     this.#linked += 1;
-    return programs.map((_, kernel) => bindKernel(programs, kernel, this.#store.blocks, sizes));
+    return programs.map((own, kernel) => {
+      const bound = bindKernel(programs, kernel, this.#store.blocks, sizes);
+      return this.#isOneCall ? { ...bound, stage: wholeStep(own, bound) } : bound;
+    });
   }
 }
 
@@ -296,8 +300,9 @@ function prefetch({ loader }: Peers, step: number): Prefetch {
   return { step, outcome };
 }
 
-async function runAll(peers: Peers, loaded: Loaded, id: number, bindings: number): Promise<void> {
-  await settleAll(loaded.kernels.map((_, kernel) => run(peers, loaded, kernel, id, bindings)));
+function runAll(peers: Peers, loaded: Loaded, id: number, bindings: number): Promise<unknown> {
+  if (loaded.kernels.length === 1) return run(peers, loaded, 0, id, bindings);
+  return settleAll(loaded.kernels.map((_, kernel) => run(peers, loaded, kernel, id, bindings)));
 }
 
 /** Runs one program. A kernel actor that was restarted in between does not know it. */

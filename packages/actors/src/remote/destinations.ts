@@ -20,6 +20,8 @@ export interface DestinationsParts {
   readonly peers: Peers;
   /** The stand-in of a request that waited has its peer. */
   readonly found: (standIn: StandIn, request: ActorRequest) => void;
+  /** Has the control thread ship what a timer has sent. */
+  readonly look: () => void;
   readonly missed: (standIn: StandIn, text: string) => void;
 }
 
@@ -44,7 +46,7 @@ export class Destinations {
   }
 
   wait(standIn: StandIn, request: ActorRequest): void {
-    const { thread, missed } = this.#parts;
+    const { thread, look, missed } = this.#parts;
     const { node, device } = request;
     const looks = device === undefined ? 1 : DEVICE_LOOKS;
     const wanted = device === undefined ? node : `that answers and has a device of ${device}`;
@@ -52,8 +54,10 @@ export class Destinations {
       thread.timers.after(thread.askTimeoutMs / 2 / looks, () => {
         if (!this.#waiting.has(standIn)) return;
         const peer = this.find(request);
-        if (peer?.state === 'alive') this.#send(standIn, request, peer);
-        else if (left > 1) lookLater(left - 1);
+        if (peer?.state === 'alive') {
+          this.#send(standIn, request, peer);
+          look();
+        } else if (left > 1) lookLater(left - 1);
         else missed(standIn, `the cluster has no node ${wanted}`);
       });
     };

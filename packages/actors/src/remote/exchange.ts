@@ -101,10 +101,8 @@ export class Exchange {
     });
     this.#destinations = new Destinations({
       thread, seat, peers: this.#peers,
-      found: (standIn, request) => {
-        this.#request(standIn, request);
-        this.#looks.request();
-      },
+      found: (standIn, request) => this.#request(standIn, request),
+      look: () => this.#looks.request(),
       missed: (standIn, text) => this.#end(standIn, missing('noActor', text)),
     });
     this.clusterActors = new ClusterActors({

@@ -130,7 +130,7 @@ test('LETTERS-1: a death at any write neither loses a count nor counts twice', (
     });
     if (!died) break;
   }
-  expect(deaths).toBe(6);
+  expect(deaths).toBe(7);
 });
 
 test('LETTERS-4: at most ten a second are told, and how many were not', () => {

@@ -5,7 +5,8 @@
  *
  * LETTERS-1: each is counted once, by the store that ends its slot's target: before it, the
  *   thread's counts name the slot, the cause and the new count. So a thread may die anywhere; its
- *   successor, which sees whether the slot still has a target, finishes what was begun.
+ *   successor, which sees whether the slot still has a target, finishes what was begun. Within
+ *   a series that store is the one of its position (SERIES-2).
  * LETTERS-2: only the thread itself writes its counts, and its successor. Who reads sums them: a
  *   picture that may be a moment old. They count modulo 2^32 and end with the system.
  * LETTERS-3: asks are counted too. Their asker has the failure; the listener is told of tells
@@ -18,6 +19,7 @@ import type { DeadLetterCause } from './contract/inspection.js';
 import type { SystemEvent } from './contract/system.js';
 import { ActorBlock, MessageSlot, ThreadBlock, ThreadLetters } from './layouts.js';
 import type { SystemMemory } from './memory.js';
+import { followersAt, POSITION } from './series.js';
 import type { ActorThread } from './thread.js';
 
 const SLOT_WORDS = MessageSlot.size / 4;
@@ -25,7 +27,7 @@ const THREAD_WORDS = ThreadBlock.size / 4;
 const LETTER_WORDS = ThreadLetters.size / 4;
 const TO_LOW = MessageSlot.plain.toLow;
 const ASK_THREAD = MessageSlot.plain.askThread;
-const { begun, begunCount, waiting } = ThreadLetters.word;
+const { begun, begunCount, begunPosition, waiting } = ThreadLetters.word;
 const MESSAGE_MASK = 0xffff;
 const CAUSE_SHIFT = 24;
 const SLOT_MASK = 2 ** CAUSE_SHIFT - 1;
@@ -81,19 +83,22 @@ export class DeadLetters {
     this.onLetter(slot, cause, untold);
   }
 
-  /** Ends a message: its slot has no target any more, and it is counted. */
-  end(slot: number, cause: DeadLetterCause): void {
+  /** Ends a message and counts it. True if its slot holds no other, and has no target any more. */
+  end(slot: number, cause: DeadLetterCause): boolean {
     const words = this.#words;
+    const header = this.#slots + slot * SLOT_WORDS;
+    const isLast = followersAt(words, header) === 0;
     const number = CAUSES.indexOf(cause);
     const counted = this.#at + waiting + number;
     const count = ((words[counted] ?? 0) + 1) | 0;
     words[this.#at + begunCount] = count;
+    words[this.#at + begunPosition] = words[header + POSITION];
     words[this.#at + begun] = slot | (number << CAUSE_SHIFT);
-    // From here to its release the slot says nothing of whose it is (SURVEY-3).
-    words[this.#releasing] = slot;
-    words[this.#slots + slot * SLOT_WORDS + TO_LOW] = 0;
+    if (isLast) this.drop(slot);
+    else words[header + POSITION] += 1;
     words[counted] = count;
     words[this.#at + begun] = 0;
+    return isLast;
   }
 
   /** Counts a message that has no slot. */
@@ -101,8 +106,9 @@ export class DeadLetters {
     this.#words[this.#at + waiting + CAUSES.indexOf(cause)] += 1;
   }
 
-  /** Ends a letter that does not reach its sender: it was counted before (RETURN-2). */
+  /** Ends it without a count, as a letter that does not reach its sender (RETURN-2). */
   drop(slot: number): void {
+    // From here to its release the slot says nothing of whose it is (SURVEY-3).
     this.#words[this.#releasing] = slot;
     this.#words[this.#slots + slot * SLOT_WORDS + TO_LOW] = 0;
   }
@@ -112,8 +118,9 @@ export class DeadLetters {
     const words = this.#words;
     const last = words[this.#at + begun] ?? 0;
     if (last === 0) return;
-    const slot = last & SLOT_MASK;
-    if (words[this.#slots + slot * SLOT_WORDS + TO_LOW] === 0)
+    const header = this.#slots + (last & SLOT_MASK) * SLOT_WORDS;
+    const hasMoved = words[header + POSITION] !== words[this.#at + begunPosition];
+    if (words[header + TO_LOW] === 0 || hasMoved)
       words[this.#at + waiting + (last >>> CAUSE_SHIFT)] = words[this.#at + begunCount] ?? 0;
     words[this.#at + begun] = 0;
   }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { actor } from './behaviour.js';
-import { JUMP } from './jump-pointers.js';
 import { u32, value } from './kinds.js';
 import { ActorBlock, MessageSlot } from './layouts.js';
+import { JUMP } from './private-block.js';
 import { steppedSystem } from './testing/index.js';
 
 const { askTicket, next } = MessageSlot.plain;

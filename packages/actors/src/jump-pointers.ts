@@ -7,29 +7,19 @@
  * JUMP-1: a jump pointer is a hint. Its slot may be anybody's by now: what is read there decides
  *   nothing.
  */
-import { MessageSlot } from './layouts.js';
+import { JUMP, PrivateBlock } from './private-block.js';
 
-/** About the loads that a core has under way at once. A power of two. */
-export const JUMP = 8;
-const MASK = JUMP - 1;
-const SLOT_WORDS = MessageSlot.size / 4;
-const PAYLOAD = MessageSlot.offset.inline / 4;
-const { askThread: ASK_THREAD, askTicket: POINTER, next: NEXT } = MessageSlot.plain;
+const OLDEST = PrivateBlock.plain.jumpOldest;
+const SLOTS = PrivateBlock.offset.jumpSlots / 4;
+const ACTORS = PrivateBlock.offset.jumpActors / 4;
 
-/** One thread's end. */
+/** A sender's end. The receiver's is `appendStack` of generated/lists.ts. */
 export class JumpPointers {
-  private readonly words: Int32Array;
-  private readonly slotBase: number;
-  /** A ring of the last slots sent, and of their actors. */
-  private readonly slots = new Int32Array(new ArrayBuffer(4 * JUMP));
-  private readonly actors = new Int32Array(new ArrayBuffer(4 * JUMP));
-  private oldest = 0;
-  /** What was read ahead, kept so that no compiler drops the loads. */
-  fetched = 0;
+  private readonly own: Int32Array;
 
-  constructor(words: Int32Array, slotBase: number) {
-    this.words = words;
-    this.slotBase = slotBase;
+  /** @param own the thread's private block */
+  constructor(own: Int32Array) {
+    this.own = own;
   }
 
   /**
@@ -37,26 +27,12 @@ export class JumpPointers {
    * slot, which a look would take from the core that needs it.
    */
   next(low: number, slot: number): number {
-    const at = this.oldest & MASK;
-    const pointer = this.actors[at] === low ? this.slots[at] : 0;
-    this.slots[at] = slot;
-    this.actors[at] = low;
-    this.oldest = at + 1;
+    const { own } = this;
+    const at = own[OLDEST];
+    const pointer = own[ACTORS + at] === low ? own[SLOTS + at] : 0;
+    own[SLOTS + at] = slot;
+    own[ACTORS + at] = low;
+    own[OLDEST] = (at + 1) & (JUMP - 1);
     return pointer;
-  }
-
-  /** Brings the headers and the first bytes of a stack that was taken into this core's cache. */
-  prefetch(newest: number): void {
-    const { words, slotBase } = this;
-    let fetched = 0;
-    for (let slot = newest; slot !== 0;) {
-      const at = slotBase + slot * SLOT_WORDS;
-      fetched ^= words[at + PAYLOAD];
-      const pointer = words[at + POINTER];
-      if (pointer !== 0 && words[at + ASK_THREAD] === 0)
-        fetched ^= words[slotBase + pointer * SLOT_WORDS];
-      slot = words[at + NEXT];
-    }
-    this.fetched = fetched & 1;
   }
 }

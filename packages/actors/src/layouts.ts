@@ -34,7 +34,7 @@ export const MessageSlot = struct(320, {
   askThread: 'u32',
   /**
    * The asking thread's name for the ask; of a timer's message: its record; of a returned letter:
-   * the index of the message; of a tell: a jump pointer (JUMP-1), or 0.
+   * the index of the message; of a tell: a jump pointer (JUMP-1), or 0; of a series: its position.
    */
   askTicket: 'u32',
   /** The slot that an ask's reply uses; 0 for a tell; of a returned letter: 1 + behaviour, or 0. */
@@ -223,7 +223,9 @@ export const ThreadLetters = struct(64, {
   workerLost: 'i32',
   notDelivered: 'i32',
   unknown: 'i32',
-  reserved: ['u8', 36],
+  /** Where the slot of `begun` stood, if it is a series. */
+  begunPosition: 'i32',
+  reserved: ['u8', 32],
 });
 
 /** The system's own words. */

@@ -1,5 +1,6 @@
 /** The credits of a mailbox, counted anew after a thread has died (ACTORS-O4, -W1). */
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { followersAt, hasFollowers } from './series.js';
 import type { ActorThread } from './thread.js';
 
 const SLOT_WORDS = MessageSlot.size / 4;
@@ -15,7 +16,10 @@ export function settleDebts(thread: ActorThread, index: number, block: number): 
   const { words } = thread;
   const remote = Atomics.load(words, block + word.remoteDebt);
   if (isUnderWay(thread, index)) return false;
-  let queued = lengthOf(thread, words[block + plain.mailboxHead]);
+  const head = words[block + plain.mailboxHead];
+  let queued = lengthOf(thread, head);
+  // In hand, though in the list (SERIES-2).
+  if (words[block + plain.activation] === head && hasFollowers(thread.mail, head)) queued -= 1;
   queued += lengthOf(thread, Atomics.load(words, block + word.remoteStack));
   if (Atomics.load(words, block + word.remoteDebt) !== remote) return false;
   words[block + plain.localDebt] = queued - remote;
@@ -36,6 +40,6 @@ export function isUnderWay({ words, memory, index: own }: ActorThread, actor: nu
 function lengthOf({ words, mail }: ActorThread, first: number): number {
   let length = 0;
   for (let slot = first; slot > 0; slot = words[mail.slotBase + slot * SLOT_WORDS + NEXT])
-    length += 1;
+    length += 1 + followersAt(words, mail.slotBase + slot * SLOT_WORDS);
   return length;
 }

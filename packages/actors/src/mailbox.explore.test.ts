@@ -11,7 +11,7 @@ import {
   SlotList,
   STACK_CLOSED,
 } from '@ganglion/memory';
-import { explore, longsOver } from '@ganglion/memory/testing';
+import { explore } from '@ganglion/memory/testing';
 import type { Outcome, Scenario, ThreadContext } from '@ganglion/memory/testing';
 import { describe, expect, it } from 'vitest';
 import { idLow } from './actor-id.js';
@@ -72,8 +72,8 @@ const OWNER = FIRST_WORKER_THREAD;
 const OTHER = FIRST_WORKER_THREAD + 1;
 
 /** Slots of a thread's own, in a list that `setup` has linked: none comes back. */
-const dealt = (words: Int32Array) => (thread: number): object => {
-  const list = Int32Array.of(SlotList.one * SLOTS_EACH + thread * SLOTS_EACH);
+const dealt = (words: Int32Array) => (thread: number, list: Int32Array): object => {
+  list[0] = SlotList.one * SLOTS_EACH + thread * SLOTS_EACH;
   const take = (): number => {
     const slot = (list[0] ?? 0) & SlotList.slotMask;
     list[0] = words[linkOf(slot)] ?? 0;
@@ -156,7 +156,6 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
   const thread: ActorThread = {
     index,
     words,
-    longs: longsOver(words),
     mail,
     memory,
     programs,
@@ -167,6 +166,7 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
     },
     relations: new Relations({ words, plan, thread: index }, mail.notices),
     asks: { reject: () => undefined },
+    buffers: { endOfActor: () => undefined },
     waits: { size: 0 },
     references: { isChecked: true },
     letters: { tell: () => undefined, end: () => undefined },
@@ -192,7 +192,7 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
     code: {},
     dispatched: [dispatched],
   });
-  const tell = fieldsTeller(thread, layout, 0, 'Noted');
+  const tell = fieldsTeller(thread, layout, 0, 'Noted', false);
   return {
     mail,
     thread,

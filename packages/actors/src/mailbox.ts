@@ -20,16 +20,20 @@
  *   it is released. The owner keeps the newest slot of a stack in its block while it turns that
  *   round, so that its successor finds the order again.
  */
-import { atomicsOf, createReturnStacks, STACK_CLOSED } from '@ganglion/memory';
+import { atomicsOf, createReturnStacks, privateWords, STACK_CLOSED } from '@ganglion/memory';
 import type { ReturnStacks, SlotPoolThread, WordAtomics } from '@ganglion/memory';
 import { indexOfId } from './actor-id.js';
 import { ActorsError } from './errors.js';
+import { compilePosts } from './generated/posts.js';
+import type { Posts } from './generated/posts.js';
 import { JumpPointers } from './jump-pointers.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { PrivateBlock } from './private-block.js';
 import type { SystemMemory } from './memory.js';
 import { Notices } from './notices.js';
 import { RunQueue } from './run-queue.js';
 import type { WorkerQueue } from './run-queue.js';
+import { hasFollowers } from './series.js';
 import { Stamp } from './stamp.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
@@ -54,7 +58,7 @@ const ASK_TICKET = MessageSlot.plain.askTicket;
 const REPLY_SLOT = MessageSlot.plain.replySlot;
 
 const THREAD_WORDS = ThreadBlock.size / 4;
-const { inbox: INBOX, refilling: REFILLING, releasing: RELEASING } = ThreadBlock.word;
+const { inbox: INBOX, releasing: RELEASING } = ThreadBlock.word;
 /** A mailbox's part that the owner may hold back before it returns it to the remote end. */
 const BATCH_SHIFT = 3;
 
@@ -64,6 +68,8 @@ const BATCH_SHIFT = 3;
  */
 export class Mailboxes {
   readonly words: Int32Array;
+  /** The thread's PrivateBlock. */
+  readonly own: Int32Array;
   readonly atomics: WordAtomics;
   readonly thread: number;
   readonly node: number;
@@ -78,26 +84,30 @@ export class Mailboxes {
   readonly localHalf: number;
   /** Surplus credits that the owner may hold back. */
   readonly batch: number;
-  private readonly threads: number;
-  private readonly remoteHalf: number;
+  readonly threads: number;
+  readonly remoteHalf: number;
   private readonly slotStacks: ReturnStacks;
   private readonly describe: (low: number) => string;
   readonly stamp: Stamp;
   readonly jumps: JumpPointers;
+  readonly posts: Posts;
 
   constructor(
     memory: SystemMemory,
     thread: number,
     describe: (low: number) => string,
-    runQueue: WorkerQueue = new RunQueue(memory.isWorker(thread) ? memory.blockCount : 2),
+    runQueue?: WorkerQueue,
   ) {
     const { sections } = memory.region.plan;
     this.words = memory.region.words;
+    const { word, elementWords } = sections.privateBlocks;
+    const own = privateWords(this.words, word + thread * elementWords, elementWords);
+    this.own = own;
     this.atomics = atomicsOf(this.words);
     this.thread = thread;
     this.node = memory.node;
-    this.slots = memory.slots.thread(thread);
-    this.runQueue = runQueue;
+    this.slots = memory.slots.thread(thread, own.subarray(PrivateBlock.plain.freeSlots));
+    this.runQueue = runQueue ?? new RunQueue(memory.isWorker(thread) ? memory.blockCount : 2, own);
     this.notices = new Notices(memory, thread);
     this.blocks = sections.actors.word;
     this.blockCount = sections.actors.count;
@@ -112,9 +122,10 @@ export class Mailboxes {
       strideWords: SLOT_WORDS,
     });
     this.describe = describe;
-    this.jumps = new JumpPointers(this.words, this.slotBase);
+    this.jumps = new JumpPointers(own);
     const lives = this.words[this.threadBlock + ThreadBlock.word.lives];
-    this.stamp = new Stamp({ words: this.words, node: memory.node, thread, lives });
+    this.stamp = new Stamp({ words: this.words, own, node: memory.node, thread, lives });
+    this.posts = compilePosts(this);
   }
 
   /**
@@ -180,7 +191,7 @@ export class Mailboxes {
   }
 
   /** Begins SENDING-1 with a credit of the remote end. @throws ActorsError ACTORS_MAILBOX_FULL */
-  openRemote(low: number, block: number): void {
+  private openRemote(low: number, block: number): void {
     this.notices.enter(indexOfId(low));
     if (this.takeRemoteCredit(block)) return;
     this.notices.leave();
@@ -228,13 +239,7 @@ export class Mailboxes {
 
   /** Turns what came off the stack round and appends it (MAILBOX-6). */
   private append(block: number, newest: number): void {
-    if (newest === 0) return;
-    const refilling = this.threadBlock + REFILLING;
-    this.words[refilling] = newest;
-    // The pointer of a single message names one that was handled, and is in use again.
-    if (this.slotStacks.next(newest) !== 0) this.jumps.prefetch(newest);
-    this.appendList(block, this.slotStacks.inOrder(newest), newest);
-    this.words[refilling] = 0;
+    if (newest !== 0) this.posts.appendStack(block, newest);
   }
 
   /** Owner only: appends slots that are linked in order. */
@@ -252,14 +257,16 @@ export class Mailboxes {
     return this.words[block + TAIL];
   }
 
-  /** Owner only: takes the first message, or 0, off the list. Gives its credit back. */
+  /** Owner only: takes the first message, or 0, in hand (SERIES-2). Gives its credit back. */
   take(block: number): number {
     const words = this.words;
     const slot = words[block + HEAD];
     if (slot === 0) return 0;
-    const next = words[this.slotBase + slot * SLOT_WORDS + NEXT];
-    words[block + HEAD] = next;
-    if (next === 0) words[block + TAIL] = 0;
+    if (!hasFollowers(this, slot)) {
+      const next = words[this.slotBase + slot * SLOT_WORDS + NEXT];
+      words[block + HEAD] = next;
+      if (next === 0) words[block + TAIL] = 0;
+    }
     const debt = words[block + LOCAL_DEBT] - 1;
     words[block + LOCAL_DEBT] = debt;
     if (debt < 0 - this.batch) this.returnCredits(block);
@@ -299,11 +306,12 @@ export class Mailboxes {
 
   /** Owner only: puts a message back to the front. */
   putBack(block: number, slot: number): void {
+    this.words[block + LOCAL_DEBT] += 1;
     const head = this.words[block + HEAD];
+    if (head === slot) return; // SERIES-2
     this.words[this.slotBase + slot * SLOT_WORDS + NEXT] = head;
     this.words[block + HEAD] = slot;
     if (head === 0) this.words[block + TAIL] = slot;
-    this.words[block + LOCAL_DEBT] += 1;
   }
 
   /** Owner only: puts an idle actor into the run queue, a new one at its head (ACTORS-S1). */
@@ -359,7 +367,7 @@ export class Mailboxes {
   }
 
   /** Owner only: moves credits from the remote end to its own. False if there are none. */
-  pullCredits(block: number): boolean {
+  private pullCredits(block: number): boolean {
     for (;;) {
       const debt = this.words[block + REMOTE_DEBT];
       const free = Math.min(this.batch || 1, this.remoteHalf - debt);

@@ -31,15 +31,10 @@ import { ActorIndices, indexSections } from './actor-indices.js';
 import type { IndexSection } from './actor-indices.js';
 import { ActorsError } from './errors.js';
 import {
-  ActorBlock,
-  BehaviourEntry,
-  MessageSlot,
-  SystemBlock,
-  ThreadBlock,
-  ThreadLetters,
-  TurnSample,
-  TurnTime,
+  ActorBlock, BehaviourEntry, MessageSlot, SystemBlock, ThreadBlock, ThreadLetters,
+  TurnSample, TurnTime,
 } from './layouts.js';
+import { PrivateBlock } from './private-block.js';
 import {
   ACTOR_HEAP_SIZE,
   ACTOR_HEAP_SIZE_MAX,
@@ -75,6 +70,7 @@ export interface MemorySizes {
 type SectionName =
   | 'system'
   | 'threads'
+  | 'privateBlocks'
   | 'behaviours'
   | 'letters'
   | 'turnSamples'
@@ -114,6 +110,7 @@ export function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
   return planRegion<SectionName>([
     { name: 'system', count: 1, elementBytes: SystemBlock.size },
     { name: 'threads', count: threads, elementBytes: ThreadBlock.size },
+    { name: 'privateBlocks', count: threads, elementBytes: PrivateBlock.size },
     { name: 'behaviours', count: MAX_BEHAVIOURS, elementBytes: BehaviourEntry.size },
     { name: 'letters', count: threads, elementBytes: ThreadLetters.size },
     { name: 'turnSamples', count: sizes.workers, elementBytes: TurnSample.size },
@@ -156,7 +153,7 @@ export class SystemMemory {
   constructor(
     sizes: MemorySizes,
     shared?: ArenaMemory,
-    seen: (region: Region) => Pick<Region, 'words' | 'longs'> = (region) => region,
+    seen: (region: Region) => Pick<Region, 'words'> = (region) => region,
   ) {
     const plan = planOf(sizes);
     const region = shared === undefined ? createRegion(plan) : attachRegion(plan, shared);

@@ -31,7 +31,7 @@ const READY_STACK = ThreadBlock.word.readyStack;
 const SLEEPING = ThreadBlock.word.sleeping;
 const MARKED = 1;
 /** Of an actor that thread t put into its owner's stack: 2 + t. */
-const STACKED = 2;
+export const STACKED = 2;
 const SIGNAL_BITS = 8;
 const SIGNAL_BITS_MASK = (1 << SIGNAL_BITS) - 1;
 const SIGNAL_GENERATION_MASK = (1 << 24) - 1;
@@ -96,12 +96,14 @@ export class Notices {
     const mine = STACKED + this.thread;
     if (this.atomics.compareExchange(block + READY, 0, mine) !== 0) return;
     const owner = this.ownerOf(block);
-    if (owner !== 0) {
-      this.stack(owner, index);
-      return;
-    }
-    // Nobody's: it stays marked, and who spawned it meanwhile is looked for once more.
-    this.atomics.compareExchange(block + READY, mine, MARKED);
+    if (owner !== 0) this.stack(owner, index);
+    else this.keepMarked(index);
+  }
+
+  /** Ends `makeReady` for an actor that was nobody's: who has it now is looked for once more. */
+  keepMarked(index: number): void {
+    const word = this.blocks + index * BLOCK_WORDS + READY;
+    this.atomics.compareExchange(word, STACKED + this.thread, MARKED);
     this.forward(index);
   }
 

@@ -177,6 +177,8 @@ export function describeEvent(event: SystemEvent): string | undefined {
       return event.text;
     case 'nodeRefused':
       return `what node ${event.node} sent cannot be handled: ${event.text}`;
+    case 'mailInDoubt':
+      return `what worker ${event.worker} sent to ${event.actor} as it died is still in doubt`;
     case 'tracerFailed':
       return event.worker === undefined
         ? `on the main thread, ${event.text}`

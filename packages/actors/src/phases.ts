@@ -41,6 +41,9 @@ export function payloadKind(header: number): number {
   return (header >>> 16) & 3;
 }
 
+/** Bit of a message's word: its slot holds more than one (series.ts). */
+export const SERIES: number = 2 ** 27;
+
 /** Bit of a message's word: its encoded value holds references of this system. */
 export const HOLDS_REFS: number = 2 ** 28;
 

@@ -11,6 +11,7 @@ import {
   askClass, fieldsChecker, fieldsOpener, fieldsRequester, fieldsTeller, referenceTeller, tellClass,
 } from './generated/senders.js';
 import type { Opener, Requester, SendScope, TargetObject, Teller } from './generated/senders.js';
+import { strideOf } from './generated/series.js';
 import { stateWriter } from './generated/states.js';
 import type { StateWriter } from './generated/states.js';
 import { EXPIRED, viewClass } from './generated/views.js';
@@ -142,6 +143,7 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
       // Its view ends as one that can reply does (TURN-2): else it would take another's buffer.
       isReply: isReply(kind) || layout.buffer !== undefined,
       refs: refsOf(layout),
+      stride: strideOf(layout),
     });
   }
   const { state } = behaviour.code;
@@ -203,7 +205,7 @@ function fieldsSenders(scope: ProgramScope, message: FieldsMessage): Senders {
     return stepwiseSenders(scope, scope.buffers.opener(open, layout.buffer, owner));
   return {
     ...stepwiseSenders(scope, open),
-    tell: fieldsTeller(scope, layout, index, owner),
+    tell: fieldsTeller(scope, layout, index, owner, isAsked),
     ...(isAsked && { request: fieldsRequester(scope, layout, index, owner) }),
   };
 }

@@ -13,22 +13,35 @@ export interface RefCache {
   readonly refIn: (word: number) => ActorRefObject | undefined;
 }
 
-/** Short closures that do not call each other: V8 puts them into handlers, `refs` as a constant. */
+/** One thread's. */
 export function createRefCache(home: RefHome, words: Int32Array): RefCache {
   // No id has these words. With it in every place, no look has to ask whether one is empty.
   const none = new ActorRefObject(home, 0, -1);
   const refs = Array.from({ length: REFS_KEPT }, () => none);
   const make: RefCache['refAt'] = (low, high) =>
     low === 0 ? undefined : (refs[low & MASK] = new ActorRefObject(home, low, high));
+  return lookups(words, refs, MASK, make);
+}
+
+/**
+ * Closures that V8 puts into handlers, within its budget of bytecode: they do not call each other,
+ * and what they enclose are parameters, which need no check that they are initialized.
+ */
+function lookups(
+  words: Int32Array,
+  refs: readonly ActorRefObject[],
+  mask: number,
+  make: RefCache['refAt'],
+): RefCache {
   return {
     refAt: (low, high) => {
-      const ref = refs[low & MASK];
+      const ref = refs[low & mask];
       return ref.low === low && ref.high === high ? ref : make(low, high);
     },
     refIn: (word) => {
       const low = words[word];
       const high = words[word + 1];
-      const ref = refs[low & MASK];
+      const ref = refs[low & mask];
       return ref.low === low && ref.high === high ? ref : make(low, high);
     },
   };

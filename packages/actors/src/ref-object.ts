@@ -51,7 +51,8 @@ export class ActorRefObject implements ActorRef {
   }
 
   get tell(): Tell<unknown> {
-    return (this.tellTarget ?? this.makeTellTarget()) as Tell<unknown>;
+    const target = this.tellTarget;
+    return (target !== undefined ? target : this.makeTellTarget()) as Tell<unknown>;
   }
 
   /** Apart, because V8 puts only so many bytes of other functions into a handler. */

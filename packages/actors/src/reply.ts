@@ -197,8 +197,7 @@ export function refuseRequest(
   if (returnLetter(thread, slot, cause)) return;
   thread.letters.tell(slot, cause);
   endAsk(thread, slot, code, text);
-  thread.letters.end(slot, cause);
-  thread.finish(slot);
+  if (thread.letters.end(slot, cause)) thread.finish(slot);
 }
 
 /**

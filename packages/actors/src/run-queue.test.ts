@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { FRONT_ENTRIES, PrivateBlock } from './private-block.js';
 import { AHEAD_MAX, RunQueue } from './run-queue.js';
 
 function drain(queue: RunQueue): number[] {
@@ -59,4 +60,18 @@ test('RUN-QUEUE-1: the tail can be taken from those pushed first', () => {
   const last = [queue.popLast(), queue.popLast(), queue.popLast()];
   queue.push(6);
   expect([last, drain(queue)]).toEqual([[2, 1, 3], [5, 4, 6]]);
+});
+
+test('RUN-QUEUE-2: what overflows the front keeps its order, and closes it meanwhile', () => {
+  const own = new Int32Array(PrivateBlock.size / 4);
+  const { frontHead, frontTail, frontLimit } = PrivateBlock.plain;
+  own[frontHead] = own[frontTail] = 2 ** 31 - 5;
+  const queue = new RunQueue(2 * FRONT_ENTRIES, own);
+  const indices = Array.from({ length: FRONT_ENTRIES + 2 }, (_, n) => 2 + n);
+  queue.push(1);
+  expect([queue.pop(), own[frontLimit]]).toEqual([1, FRONT_ENTRIES]);
+  for (const index of indices) queue.push(index);
+  expect([queue.pop(), own[frontLimit]]).toEqual([2, 0]);
+  queue.push(1);
+  expect(indices.map(() => queue.pop())).toEqual([...indices.slice(1), 1]);
 });

@@ -3,11 +3,15 @@
  *
  * STAMP-1 (ACTORS-I2): an id is {node, thread, sequence}; the sequence rises with each message, and
  *   a successor's is ahead of all that the dead thread can have used.
+ * STAMP-2 (SERIES-1): another id, and another sender, end a series.
  */
 import { MessageSlot } from './layouts.js';
+import { PrivateBlock } from './private-block.js';
 import type { Doubt } from './protocol.js';
 
 const FIRST = MessageSlot.offset.timestamp / 4;
+const { seriesLow: SERIES_LOW, seriesMask: SERIES_MASK } = PrivateBlock.plain;
+const STAMP = PrivateBlock.offset.stamp / 4;
 const WORDS = MessageSlot.plain.toLow - FIRST;
 const SEQUENCE_LOW = MessageSlot.plain.idSequenceLow - FIRST;
 const SEQUENCE_HIGH = MessageSlot.plain.idSequenceHigh - FIRST;
@@ -27,6 +31,8 @@ export function isOfSuccessor(words: Int32Array, at: number, { dead, lives }: Do
 export interface StampParts {
   /** The system's memory. */
   readonly words: Int32Array;
+  /** The thread's private block. */
+  readonly own: Int32Array;
   readonly node: number;
   readonly thread: number;
   /** Threads that had this index before. */
@@ -37,12 +43,15 @@ export interface StampParts {
 export class Stamp {
   /**
    * A header's words from `timestamp` to `fromHigh`, but for the sequence, which is the last
-   * message's. Of an own buffer, so that its place is a constant in generated code.
+   * message's.
    */
-  readonly own: Int32Array = new Int32Array(new ArrayBuffer(WORDS * 4));
+  readonly own: Int32Array;
+  private readonly block: Int32Array;
   private readonly words: Int32Array;
 
-  constructor({ words, node, thread, lives }: StampParts) {
+  constructor({ words, own, node, thread, lives }: StampParts) {
+    this.own = own.subarray(STAMP, STAMP + WORDS);
+    this.block = own;
     this.words = words;
     this.own[MessageSlot.plain.idNode - FIRST] = node;
     this.own[MessageSlot.plain.idThread - FIRST] = thread;
@@ -52,6 +61,7 @@ export class Stamp {
   /** Stamps the message in the slot at word `at`, with the next id. */
   write(at: number): void {
     const { own, words } = this;
+    this.block[SERIES_LOW] = 0;
     const sequence = (own[SEQUENCE_LOW] + 1) | 0;
     own[SEQUENCE_LOW] = sequence;
     if (sequence === 0) own[SEQUENCE_HIGH] += 1;
@@ -70,6 +80,8 @@ export class Stamp {
   setFrom(low: number, high: number): void {
     this.own[FROM_LOW] = low;
     this.own[FROM_HIGH] = high;
+    this.block[SERIES_MASK] = 0;
+    this.block[SERIES_LOW] = 0;
   }
 
   get fromLow(): number {

@@ -88,7 +88,6 @@ export class ActorThread implements ProgramScope, RefHome {
   /** References that `codec` has encoded. */
   refsEncoded = 0;
   readonly words: Int32Array;
-  readonly longs: BigInt64Array;
   readonly floats: Float32Array;
   readonly doubles: Float64Array;
   readonly bytes: Uint8Array;
@@ -111,7 +110,6 @@ export class ActorThread implements ProgramScope, RefHome {
     this.timers = timers;
     this.random = random;
     this.words = region.words;
-    this.longs = region.longs;
     this.floats = new Float32Array(region.buffer);
     this.doubles = region.doubles;
     this.bytes = region.bytes;

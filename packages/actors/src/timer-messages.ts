@@ -80,9 +80,9 @@ function composer(
       writeValue(thread, low, given, (bits, payloadBytes) =>
         reserve(thread, low, high, message | bits, payloadBytes));
   }
-  const { system, words, longs, floats, doubles, bytes } = thread;
+  const { system, words, floats, doubles, bytes } = thread;
   const scope: OpenScope = {
-    system, words, longs, floats, doubles, bytes,
+    system, words, floats, doubles, bytes,
     open: (...given) => reserve(thread, ...given),
     payloadWord: (slot) => thread.payloadWord(slot),
   };

@@ -10,6 +10,7 @@ export { REGION_BYTES_MAX } from './region.js';
 export type { Region, RegionPlan, RegionReportLine, Section, SectionSpec } from './region.js';
 
 // Lock-free structures over words
+export { compileRoutines, privateWords, type RoutineArrays } from './routines/routines.js';
 export { atomicsOf, type WordAtomics } from './word-atomics.js';
 export {
   createIndexQueue, INDEX_NONE, INDEX_QUEUE_CAPACITY_MAX, indexQueueCapacity, indexQueueWords,
@@ -29,9 +30,8 @@ export {
   BOUNDED_QUEUE_CAPACITY_MAX, BOUNDED_QUEUE_ENDS_MAX, boundedQueueDefaults, boundedQueueWords,
   createBoundedQueue, type BoundedQueueKind, type BoundedQueueOptions,
 } from './bounded-queue.js';
-export {
-  CACHE_LINE_BYTES, cacheAlignedStride, createCacheAlignedArray,
-} from './cache-aligned-array.js';
+export { CACHE_LINE_BYTES, cacheAlignedStride } from './cache-aligned-array.js';
+export { createCacheAlignedArray } from './cache-aligned-array.js';
 export type { CacheAlignedArray, CacheAlignedArrayLayout } from './cache-aligned-array.js';
 export { ARRAY_FULL, boundedArrayWords, createBoundedArray } from './bounded-array.js';
 export type { ElementOf } from './struct-access.js';

@@ -18,7 +18,7 @@
 import type { ArenaMemory } from './contract.js';
 import { MemoryError } from './errors.js';
 import { ARENA_PAGE_BYTES, isSharedPages, sharedPages } from './host-arena.js';
-import { bindAtomics } from './word-atomics.js';
+import { bindMemory } from './routines/routines.js';
 
 /** Most bytes that one region may have (REGION-3). */
 export const REGION_BYTES_MAX: number = 2 ** 32;
@@ -156,7 +156,7 @@ export function attachRegion<Name extends string>(
       `the region's buffer has ${buffer.byteLength} bytes, its plan ${sizeBytes}`);
   }
   const words = new Int32Array(buffer, 0, sizeBytes / 4);
-  if (isSharedPages(memory)) bindAtomics(words, memory);
+  if (isSharedPages(memory)) bindMemory(words, memory);
   return Object.freeze({
     plan, memory, buffer, words,
     longs: new BigInt64Array(buffer, 0, sizeBytes / 8),

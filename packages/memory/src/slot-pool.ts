@@ -103,8 +103,11 @@ export interface SlotPoolThread {
 /** A pool, seen from any thread. */
 export interface SlotPool {
   readonly count: number;
-  /** This thread's end. At most one for each index at a time. */
-  thread(index: number): SlotPoolThread;
+  /**
+   * This thread's end. At most one for each index at a time.
+   * @param list a zeroed word of the thread's own, which becomes `places.list`
+   */
+  thread(index: number, list?: Int32Array): SlotPoolThread;
   /** Records that `slot`, which the caller holds, is now held by another thread. */
   transfer(slot: number, thread: number): void;
   /** The thread that has a slot in use or on its list, or −1 if the slot is queued or unused. */
@@ -167,12 +170,12 @@ export function createSlotPool(words: Int32Array, layout: SlotPoolLayout): SlotP
   };
   return Object.freeze({
     count,
-    thread(index: number): SlotPoolThread {
+    thread(index: number, list: Int32Array = new Int32Array(new ArrayBuffer(4))): SlotPoolThread {
       if (!Number.isSafeInteger(index) || index < 0 || index >= SLOT_THREADS_MAX) {
         throw new MemoryError('MEMORY_LIMIT',
           `thread index ${index} of a slot pool, the limit is ${SLOT_THREADS_MAX - 1}`);
       }
-      return new ThreadEnd(shared, index);
+      return new ThreadEnd(shared, index, list);
     },
     transfer(slot: number, thread: number): void {
       words[shared.holders + slot] = TAKEN | (thread + 1);
@@ -203,14 +206,15 @@ class ThreadEnd implements SlotPoolThread {
   private readonly taken: number;
   private readonly pass: number;
   private readonly memory: PoolMemory;
-  /** The free slots; of an own buffer, so that its place is a constant in code. */
-  private readonly list = new Int32Array(new ArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  /** The free slots. */
+  private readonly list: Int32Array;
   readonly places: SlotPoolPlaces;
   /** Full chunks kept back, so that a thread at the edge does not exchange at every operation. */
   private readonly kept: number[] = [];
   private usedAtOpen: number;
 
-  constructor(memory: PoolMemory, index: number) {
+  constructor(memory: PoolMemory, index: number, list: Int32Array) {
+    this.list = list;
     this.words = memory.words;
     this.link = memory.link;
     this.stride = memory.stride;
@@ -219,7 +223,7 @@ class ThreadEnd implements SlotPoolThread {
     this.taken = TAKEN | (index + 1);
     this.pass = memory.passes + index;
     this.memory = memory;
-    const { list, holders, taken, free } = this;
+    const { holders, taken, free } = this;
     this.places = Object.freeze({ list, holders, taken, free });
     this.usedAtOpen = 0;
     if ((Atomics.load(memory.words, this.pass) & 1) !== 0) this.passed();

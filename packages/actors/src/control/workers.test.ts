@@ -27,7 +27,7 @@ interface Played {
   exit(): void;
 }
 
-/** Two workers of played threads, both ready; each look is answered with true. */
+/** Two workers of played threads, both ready; each look finds its actor unless it is elusive. */
 function staged() {
   const system = steppedSystem({ behaviours: [Idle], workers: 2 });
   const { memory, time } = system;
@@ -37,6 +37,7 @@ function staged() {
   const started: Played[] = [];
   const looks: (readonly [worker: number, actor: number, slot: number])[] = [];
   const events: SystemEvent[] = [];
+  const elusive = new Set<number | undefined>();
   const start = ({ data }: ThreadOptions, handler: ThreadHandler): Thread => {
     const { worker } = data as WorkerData;
     const say = (message: FromWorker): void => handler.onMessage(message);
@@ -45,7 +46,8 @@ function staged() {
       const told = message as ToWorker;
       if (told.kind !== 'look') return;
       if (told.doubt !== undefined) looks.push([worker, told.doubt.actor, told.doubt.slot]);
-      queueMicrotask(() => say({ kind: 'looked', request: told.request, found: true }));
+      const found = !elusive.has(told.doubt?.actor);
+      queueMicrotask(() => say({ kind: 'looked', request: told.request, found }));
     };
     return { id: started.length, post, terminate: () => Promise.resolve() };
   };
@@ -83,7 +85,7 @@ function staged() {
     words[block + sendActor] = index;
     words[block + sendSlot] = slot;
   };
-  return { started, looks, events, sends, actors };
+  return { started, looks, events, sends, actors, time, elusive };
 }
 
 test('WORKERS-2: what a dead worker was sending is looked after by and by', async () => {
@@ -114,4 +116,25 @@ test('WORKERS-4: so is what a successor was sending that died before it was read
   started[4]?.say({ kind: 'ready' });
   await new Promise((resolve) => void setImmediate(resolve));
   expect(looks).toEqual([[1, other, 9], [0, own, 11]]);
+});
+
+test('WORKERS-5: a doubt that no look settles is told of, kept, and delays no other', async () => {
+  const { started, looks, events, sends, time, elusive, actors: [own = 0, other = 0] } = staged();
+  elusive.add(other);
+  sends(other, 9);
+  started[0]?.exit();
+  sends(own, 11);
+  started[2]?.exit();
+  started[3]?.say({ kind: 'ready' });
+  const after = async (ms: number): Promise<typeof looks> => {
+    time.advance(ms);
+    await new Promise((resolve) => void setImmediate(resolve));
+    return looks.splice(0);
+  };
+  expect((await after(0)).slice(99)).toEqual([[1, other, 9], [0, own, 11]]);
+  expect(await after(1_000)).toHaveLength(100);
+  elusive.clear();
+  expect(await after(1_000)).toEqual([[1, other, 9]]);
+  expect(await after(1_000)).toEqual([]);
+  expect(events.slice(2)).toEqual([{ kind: 'mailInDoubt', worker: 0, actor: `Idle#${other}` }]);
 });

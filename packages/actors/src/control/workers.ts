@@ -9,6 +9,8 @@
  * WORKERS-3: the asker of the one reply that it was sending is told at once (DOUBT-3).
  * WORKERS-4: a successor that dies before it is ready leaves the first death to be dealt with, and
  *   what it was sending itself.
+ * WORKERS-5: a doubt is kept until it is settled or the system stops. After LOOKS_MAX looks in vain
+ *   the others go first, and it is taken up again after a pause; the first time, an event says so.
  */
 import type { Clock, Thread, Threads, Timers } from '@ganglion/runtime/contract';
 import type { ExitReason } from '../contract/behaviour.js';
@@ -34,6 +36,7 @@ const STOP_LIMIT_MS = 5_000;
 const LOSSES_MAX = 100;
 const LOSS_WINDOW_MS = 60_000;
 const LOOKS_MAX = 100;
+const LOOKS_PAUSE_MS = 100;
 const SEED_STEP = 2 ** 16;
 
 /** What the workers need of the control thread. */
@@ -194,8 +197,7 @@ export class Workers {
     if (death?.worker === worker) {
       this.#succession = undefined;
       this.#parts.onSuccession(worker);
-      for (const doubt of death.doubts)
-        this.#doubts = this.#doubts.then(() => this.#settle(doubt));
+      for (const doubt of death.doubts) this.#queueDoubt(doubt, true);
       this.#succeedNext();
       return;
     }
@@ -269,8 +271,12 @@ export class Workers {
     for (const answer of this.#looks.values()) answer(false);
   }
 
-  /** See WORKERS-2. */
-  async #settle(doubt: Doubt): Promise<void> {
+  #queueDoubt(doubt: Doubt, isNew: boolean): void {
+    this.#doubts = this.#doubts.then(() => this.#settle(doubt, isNew));
+  }
+
+  /** See WORKERS-2 and -5. */
+  async #settle(doubt: Doubt, isNew: boolean): Promise<void> {
     if (doubt.actor === 0) return;
     for (let looks = 0; looks < LOOKS_MAX && !this.#stopping; looks++) {
       await this.#whole();
@@ -287,6 +293,11 @@ export class Workers {
       }
       if (await this.#ask(workerOf(owner), doubt)) return;
     }
+    if (this.#stopping) return;
+    const { emit, thread, timers } = this.#parts;
+    const actor = thread.describe(doubt.actor);
+    if (isNew) emit({ kind: 'mailInDoubt', worker: workerOf(doubt.dead), actor });
+    timers.after(LOOKS_PAUSE_MS, () => this.#queueDoubt(doubt, false));
   }
 
   #ownerOf(actor: number): number {

@@ -8,7 +8,6 @@
 /** The memory that generated code works on. */
 export interface GeneratedMemory {
   readonly words: Int32Array;
-  readonly longs: BigInt64Array;
   readonly floats: Float32Array;
   readonly doubles: Float64Array;
   readonly bytes: Uint8Array;
@@ -30,11 +29,11 @@ function unique(words: Int32Array, text: string): string {
 
 /** The function or class that `text` returns; it sees the memory's arrays and `names`. */
 export function compileIn<T>(
-  { words, longs, floats, doubles, bytes }: GeneratedMemory,
+  { words, floats, doubles, bytes }: GeneratedMemory,
   names: Readonly<Record<string, unknown>>,
   text: string,
 ): T {
-  const all = { words, longs, floats, doubles, bytes, ...names };
+  const all = { words, floats, doubles, bytes, ...names };
   const body = `'use strict'; ${unique(words, text)}`;
   // Names and text come from declarations that layoutFields has checked.
   return new Function(...Object.keys(all), body)(...Object.values(all)) as T;

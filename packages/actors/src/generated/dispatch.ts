@@ -11,8 +11,10 @@
  */
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
+import { SERIES } from '../phases.js';
 import type { GeneratedMemory } from './compile.js';
-import { blockOf, giveSlot, placeNames, slotIn, slotWord } from './places.js';
+import { giveCredit } from './lists.js';
+import { blockOf, giveSlot, own, slotIn, slotWord } from './places.js';
 import { EXPIRED } from './views.js';
 import type { FieldsViewObject } from './views.js';
 
@@ -47,6 +49,8 @@ export interface DispatchedMessage {
   readonly isReply: boolean;
   /** Word offsets of its refs, whose behaviours must be known before the handler runs. */
   readonly refs: readonly number[];
+  /** Words from one payload to the next in a series. */
+  readonly stride: number;
 }
 
 /** The generator of a handler, asynchronous or not. */
@@ -61,7 +65,7 @@ export interface HeldHandler {
   readonly view: FieldsViewObject;
 }
 
-/** Statements that leave the loop: a handler's `result` holds its `view`, or it called `stop`. */
+/** Statements that end a turn: a handler's `result` holds its `view`, or it called `stop`. */
 export interface DispatchExits {
   readonly held: string;
   readonly stopped: string;
@@ -72,7 +76,7 @@ const PAYLOAD = MessageSlot.offset.inline / 4;
 const KIND_MASK = 0xffff;
 const REDUCTION_SHIFT = 10;
 const slot = MessageSlot.plain;
-const { mailboxHead, mailboxTail, localDebt, behaviour } = ActorBlock.plain;
+const { mailboxHead, mailboxTail, behaviour } = ActorBlock.plain;
 /** What a payload costs (ACTORS-S3). Fields are too few bytes to cost anything. */
 const CHARGE = `reductions -= words[at + ${slot.payloadBytes}] >> ${REDUCTION_SHIFT};`;
 
@@ -80,7 +84,8 @@ const CHARGE = `reductions -= words[at + ${slot.payloadBytes}] >> ${REDUCTION_SH
 export function dispatchNames(scope: DispatchScope): Readonly<Record<string, unknown>> {
   // Ids, two words each, of actors whose behaviours were found imported; by their low bits.
   const known = new Int32Array(2 * KNOWN_ACTORS);
-  return { ...placeNames(scope.mail), scope, programs: scope.programs, isHeld, known };
+  const { mail, programs } = scope;
+  return { mail, own: mail.own, slots: mail.slots, scope, programs, isHeld, known };
 }
 
 /** The handler and the class of views of each message. */
@@ -98,6 +103,8 @@ export function dispatchOf(
   { held, stopped }: DispatchExits,
 ): string {
   const { mail } = scope;
+  const cases = messages.map((message, n) =>
+    `case ${n}: { ${handleOf(scope, message, n, `${held} break turn;`)} break; }`);
   return `const last = words[block + ${mailboxTail}];
     let reductions = worker.reductions | 0;
     let next = words[block + ${mailboxHead}];
@@ -106,16 +113,23 @@ export function dispatchOf(
       slot = ${slotIn(mail, 'next')};
       const at = ${slotWord(mail, 'slot')};
       words[${mail.threadBlock + ThreadBlock.word.inHand}] = slot;
+      let header = words[at + ${slot.message}];
+      if ((header & ${SERIES}) !== 0) {
+        header &= ${KIND_MASK};
+        reductions = (series[header] ?? compileSeries(header))(self, index, slot, reductions) | 0;
+        if (reductions < 0) break turn;
+        if (reductions === 0) break;
+      }
       ${takeOf(mail)}
       if (words[at + ${slot.toLow}] !== low || words[at + ${slot.toHigh}] !== high) {
         scope.discard(slot);
         continue;
       }
-      handled[0] += 1;
-      const header = words[at + ${slot.message}];
+      ${own.handled} += 1;
+      const payload = at + ${PAYLOAD};
       reductions -= 1;
       switch (header & ${KIND_MASK}) {
-        ${messages.map(caseOf(scope, held)).join('\n')}
+        ${cases.join('\n')}
         default: ${CHARGE} scope.returned(self, slot);
       }
       if (header > ${KIND_MASK}) scope.finish(slot);
@@ -123,7 +137,7 @@ export function dispatchOf(
         words[at + ${slot.toLow}] = 0;
         ${giveSlot(mail)}
       }
-      if (self.stopRequested === true) { ${stopped} }
+      if (self.stopRequested === true) { ${stopped} break turn; }
     }`;
 }
 
@@ -132,44 +146,39 @@ function takeOf(mail: Mailboxes): string {
   return `next = words[at + ${slot.next}];
     words[block + ${mailboxHead}] = next;
     if (next === 0) words[block + ${mailboxTail}] = 0;
-    const debt = words[block + ${localDebt}] - 1;
-    words[block + ${localDebt}] = debt;
-    if (debt < ${0 - mail.batch}) mail.returnCredits(block);`;
+    ${giveCredit(mail)}`;
 }
 
-function caseOf(
+/** Statements that run the handler of message `n` for the payload at word `payload`. */
+export function handleOf(
   scope: DispatchScope,
+  { refs, isValue, isLent, isReply }: DispatchedMessage,
+  n: number,
   held: string,
-): (message: DispatchedMessage, n: number) => string {
+): string {
   const { isChecked } = scope.references;
   const nowhere = isChecked ? EXPIRED : scope.payloadWord(0);
-  return ({ refs, isValue, isLent, isReply }, n) => {
-    const leaves = isReply || isChecked;
-    return `case ${n}: {
-    const view = own.view${n};
-    view.at = at + ${PAYLOAD};
-    ${refs.map((offset) => requireOf(scope.mail, PAYLOAD + offset)).join(' ')}
+  return `const view = kept.view${n};
+    view.at = payload;
+    ${refs.map((offset) => requireOf(scope.mail, offset)).join(' ')}
     ${isValue ? `${CHARGE} view.value = scope.readValue(slot, ${isLent});` : ''}
     ${isReply ? replyCall(n, nowhere) : `const result = handler${n}(self, view);`}
     if (result !== undefined && isHeld(result)) {
-      own.view${n} = new View${n}();
+      kept.view${n} = new View${n}();
       ${held}
     }
     ${isReply ? closeCall(n) : ''}
-    ${leaves ? `view.at = ${nowhere};` : ''}
-    break;
-  }`;
-  };
+    ${isReply || isChecked ? `view.at = ${nowhere};` : ''}`;
 }
 
 /**
- * Looks first whether the behaviour of the ref at a word of the slot is imported. Once for an
+ * Looks first whether the behaviour of the ref at a word of the payload is imported. Once for an
  * actor: that is in its block, on the line which its owner writes with every message.
  */
 function requireOf(mail: Mailboxes, word: number): string {
   return `{
-    const refLow = words[at + ${word}];
-    const refHigh = words[at + ${word + 1}];
+    const refLow = words[payload + ${word}];
+    const refHigh = words[payload + ${word + 1}];
     const entry = 2 * (refLow & ${KNOWN_ACTORS - 1});
     if (known[entry] !== refLow || known[entry + 1] !== refHigh) {
       if (programs[words[${blockOf(mail, 'refLow')} + ${behaviour}]] === undefined)
@@ -184,14 +193,14 @@ function requireOf(mail: Mailboxes, word: number): string {
 function closeCall(n: number): string {
   return `if (words[at + ${slot.askThread}] !== 0) {
     scope.endUnanswered(slot);
-    own.view${n} = new View${n}();
+    kept.view${n} = new View${n}();
   }`;
 }
 
 function replyCall(n: number, nowhere: number): string {
   return `let result;
     try { result = handler${n}(self, view); }
-    catch (error) { view.at = ${nowhere}; own.view${n} = new View${n}(); throw error; }`;
+    catch (error) { view.at = ${nowhere}; kept.view${n} = new View${n}(); throw error; }`;
 }
 
 /** True for what a handler returned that has not ended yet. */

@@ -7,7 +7,8 @@
  *   word for word; everything else is left to those.
  */
 import { SlotList } from '@ganglion/memory';
-import { ActorBlock, MessageSlot } from '../layouts.js';
+import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
+import { PrivateBlock } from '../private-block.js';
 import type { Mailboxes } from '../mailbox.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
@@ -38,31 +39,57 @@ export function slotWord(mail: Mailboxes, slot: string): string {
   return `(${mail.slotBase} + ${slot} * ${SLOT_WORDS})`;
 }
 
-/** Takes the first slot of the list in `free`, which is not empty: `slot`, at word `header`. */
+/** Takes the first slot of the list in `free`, which is not empty: `slot`, at word `at`. */
 export function takeSlot(mail: Mailboxes): string {
   const { holders, taken } = mail.slots.places;
   return `const slot = ${slotIn(mail, 'free')};
-    const header = ${slotWord(mail, 'slot')};
-    freeList[0] = words[header + ${next}];
-    words[${holders} + slot] = ${taken};`;
+    const at = ${slotWord(mail, 'slot')};
+    ${own.freeSlots} = words[at + ${next}];
+    words[slot + ${holders}] = ${taken};`;
 }
 
 /** Gives back `slot`, at word `at`. */
 export function giveSlot(mail: Mailboxes): string {
   const { holders, free } = mail.slots.places;
   const { slotMask, one, chunk, takenBit } = SlotList;
-  return `const free = freeList[0];
+  return `const free = ${own.freeSlots};
     if (free >= ${chunk} || (words[${holders} + slot] & ${takenBit}) === 0) slots.give(slot);
     else {
       words[at + ${next}] = free;
       words[${holders} + slot] = ${free};
-      freeList[0] = slot | ((free & ${~slotMask}) + ${one});
+      ${own.freeSlots} = slot | ((free & ${~slotMask}) + ${one});
     }`;
 }
 
-/** The names that these statements use. */
-export function placeNames(mail: Mailboxes): Readonly<Record<string, unknown>> {
-  const { slots, stamp } = mail;
-  const stampLongs = new BigInt64Array(stamp.own.buffer);
-  return { mail, slots, freeList: slots.places.list, stamp: stamp.own, stampLongs };
+/** The text for each word of a struct. */
+function textsOf<K extends string>(
+  fields: Readonly<Record<K, number>>,
+  text: (word: number) => string,
+): Readonly<Record<K, string>> {
+  const entries = Object.entries<number>(fields).map(([name, word]) => [name, text(word)]);
+  return Object.fromEntries(entries) as Record<K, string>;
+}
+
+type Texts<S extends { readonly plain: object }> = Readonly<Record<keyof S['plain'], string>>;
+
+/** The words of the actor at `block`. */
+export const actor: Texts<typeof ActorBlock> =
+  textsOf(ActorBlock.plain, (word) => `words[block + ${word}]`);
+
+/** The words of the slot at `at`. */
+export const header: Texts<typeof MessageSlot> =
+  textsOf(MessageSlot.plain, (word) => `words[at + ${word}]`);
+
+/** The words of the thread's private block, which is `own`. */
+export const own: Texts<typeof PrivateBlock> =
+  textsOf(PrivateBlock.plain, (word) => `own[${word}]`);
+
+/** The words of the thread's shared block. */
+export function threadOf({ threadBlock }: Mailboxes): Texts<typeof ThreadBlock> {
+  return textsOf(ThreadBlock.plain, (word) => `words[${threadBlock + word}]`);
+}
+
+/** What the thread's stamp has for this word of a header. */
+export function stamped(word: number): string {
+  return `own[${(PrivateBlock.offset.stamp - MessageSlot.offset.timestamp) / 4 + word}]`;
 }

@@ -1,100 +1,196 @@
 /**
- * Posts: the half of a tell that takes a slot, writes it and links it. A function of its own with
- * numbers for arguments: the half that checks fields is then small enough for V8 to put it into the
- * handler, where the object of the fields is never made.
+ * Posts: the routines of a thread that take a slot, write it and link it.
  *
- * SENDER-2: a post does the steps of Mailboxes.open and send with constants for positions. A tell
- *   to an actor that has ended, or for which there is no slot, goes through the two.
+ * SENDER-2: a post does the usual steps of Mailboxes.open and send, in their order, and returns
+ *   where it meets anything else. Its caller then goes on with `finishPost`, or begins anew with
+ *   those two.
  */
-import { ActorBlock, MessageSlot } from '../layouts.js';
+import { compileRoutines, STACK_CLOSED } from '@ganglion/memory';
+import { indexOfId } from '../actor-id.js';
+import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
+import { JUMP, PrivateBlock } from '../private-block.js';
+import { INLINE_BYTES } from '../limits.js';
 import type { Mailboxes } from '../mailbox.js';
-import { blockOf, indexIn, slotIn, slotWord, takeSlot } from './places.js';
+import { STACKED } from '../notices.js';
+import { appendList, appendStack, refill, schedule } from './lists.js';
+import { actor, blockOf, header, indexIn, own, stamped, takeSlot, threadOf } from './places.js';
+
+/** Posts go to the actor `low`, `high`; `form` is from `formOf`. They return a `Posted`. */
+export interface Posts {
+  /** Tells a message whose payload, if it has one, is in the thread's first free slot already. */
+  tell(low: number, high: number, form: number): number;
+  /** Tells a message whose payload is these two words. */
+  tellWords(low: number, high: number, form: number, first: number, second: number): number;
+  /** As `tell`, the request of an ask; only to an actor of this thread. */
+  request(low: number, high: number, form: number, ticket: number, replySlot: number): number;
+  /** Owner only: appends what came off a remote stack, which is not nothing. */
+  appendStack(block: number, newest: number): number;
+}
+
+/**
+ * How far a post came. Above 0: that slot is written, and the remote stack did not take it. Below
+ * `unowned`: the owner is asleep; it is the thread `unowned` − this.
+ */
+export const Posted =
+  Object.freeze({ done: 0, notBegun: -1, unscheduled: -2, unowned: -3 } as const);
 
 const PAYLOAD = MessageSlot.offset.inline / 4;
 const TIMESTAMP = MessageSlot.offset.timestamp / 4;
-const block = ActorBlock.plain;
-const shared = ActorBlock.word;
-const slot = MessageSlot.plain;
+const BLOCK_WORDS = ActorBlock.size / 4;
+/** Bits of the word `message` that no posted message uses: an inline payload is of kind 0. */
+const BYTES_SHIFT = 16;
+const BYTES_MASK = 2 * INLINE_BYTES - 1;
+const { word } = ActorBlock;
+const { idNode, idSequenceLow, idSequenceHigh, fromLow, fromHigh } = MessageSlot.plain;
+const NOT_BEGUN = `return ${Posted.notBegun};`;
+const NO_ASK = `${header.askThread} = 0; ${header.askTicket} = 0; ${header.replySlot} = 0;`;
 
-/** What goes into a slot. */
-export interface Posted {
-  /** The header's word `message`. */
-  readonly message: number;
-  readonly payloadBytes: number;
-  /** Statements that write the payload of `slot` at word `at`. */
-  readonly writes: string;
-  /** Whether it is the request of the ask `ticket`, with `replySlot`. */
-  readonly isAsk?: boolean;
+/** Two words of a header as one argument: five go in registers. */
+export function formOf(message: number, payloadBytes: number): number {
+  return message | (payloadBytes << BYTES_SHIFT);
 }
 
-/** Statements that post to actor `low`, `high` of this thread, or else run `otherwise`. */
-export function localPost(mail: Mailboxes, posted: Posted, otherwise: string): string {
-  // One condition, not three: V8 would compute `block` anew for each. Nothing of the owner's cache
-  // line is read before it, which a look from another thread would take from the owner.
+/** Texts by the numbers in them: an exploration makes the same threads thousands of times. */
+const texts = new Map<string, string>();
+const TEXTS_MAX = 64;
+
+/** The posts of a thread. */
+export function compilePosts(mail: Mailboxes): Posts {
+  const parts: unknown[] = [...Object.values(mail), ...Object.values(mail.slots.places)];
+  const key = parts.filter((part) => typeof part === 'number').join();
+  const text = texts.get(key) ?? textOf(mail);
+  if (texts.size === TEXTS_MAX) texts.clear();
+  texts.set(key, text);
+  return compileRoutines(text, { words: mail.words, own: mail.own });
+}
+
+function textOf(mail: Mailboxes): string {
+  const tell = (writes: string): string => post(mail, writes, remotePost(mail, writes));
+  const ask = `${header.askThread} = ${mail.thread};
+    ${header.askTicket} = ticket;
+    ${header.replySlot} = replySlot;`;
+  return `function tell(low, high, form) { ${tell(NO_ASK)} }
+    function tellWords(low, high, form, first, second) {
+      ${tell(`${NO_ASK} words[at + ${PAYLOAD}] = first; words[at + ${PAYLOAD + 1}] = second;`)}
+    }
+    function request(low, high, form, ticket, replySlot) { ${post(mail, ask, NOT_BEGUN)} }
+    function appendStack(block, newest) { ${appendStack(mail)} return 0; }`;
+}
+
+/** Does the rest of a post that has begun. False as from Mailboxes.send: `posted` is the slot. */
+export function finishPost(mail: Mailboxes, low: number, posted: number): boolean {
+  const index = indexOfId(low);
+  const block = mail.blocks + index * BLOCK_WORDS;
+  if (posted > 0) return mail.sendRemote(low, index, block, posted);
+  if (posted === Posted.unscheduled) mail.schedule(index, block);
+  else {
+    if (posted === Posted.unowned) mail.notices.keepMarked(index);
+    else mail.notices.wake(Posted.unowned - posted);
+    mail.notices.leave();
+  }
+  return true;
+}
+
+/** Only the owner reads the block's first line, which a look would take from its core. */
+function post(mail: Mailboxes, writes: string, remote: string): string {
   return `const block = ${blockOf(mail, 'low')};
-    if (((words[block + ${shared.owner}] ^ ${mail.thread}) | ${OTHER_ID}) !== 0)
-      return ${otherwise};
-    if (words[block + ${shared.remoteStack}] !== 0) mail.refill(block);
-    const free = freeList[0] || slots.stock();
-    if (free === 0 ||
-      (words[block + ${block.localDebt}] >= ${mail.localHalf} && !mail.pullCredits(block)))
-      return ${otherwise};
-    ${slotOf(mail, posted)}
-    words[header + ${slot.toLow}] = low;
-    words[block + ${block.localDebt}] += 1;
-    const tail = words[block + ${block.mailboxTail}];
-    if (tail === 0) words[block + ${block.mailboxHead}] = slot;
-    else words[${slotWord(mail, slotIn(mail, 'tail'))} + ${slot.next}] = slot;
-    words[block + ${block.mailboxTail}] = slot;
-    if (words[block + ${block.scheduled}] === 0) mail.schedule(${indexIn(mail, 'low')}, block);`;
+    const free = ${own.freeSlots};
+    if (${actor.idLow} !== low || ${actor.idHigh} !== high || free === 0) ${NOT_BEGUN}
+    if (${actor.owner} !== ${mail.thread}) { ${remote} }
+    let debt = ${actor.localDebt};
+    if (debt >= ${mail.localHalf}) { ${pullCredits(mail)} }
+    ${actor.localDebt} = debt + 1;
+    ${writeSlot(mail)}
+    ${writes}
+    ${refill(mail)}
+    ${header.next} = 0;
+    ${header.toLow} = low;
+    ${appendList(mail, 'slot', 'slot')}
+    ${own.seriesLow} = low & ${own.seriesMask};
+    ${own.seriesSlot} = slot;
+    if (${actor.scheduled} === 0) {
+      ${schedule(indexIn(mail, 'low'), `return ${Posted.unscheduled};`)}
+    }
+    return ${Posted.done};`;
 }
 
-/** The same to an actor of another thread. */
-export function remotePost(mail: Mailboxes, posted: Posted, otherwise: string): string {
-  return `const block = ${blockOf(mail, 'low')};
-    const free = freeList[0] || slots.stock();
-    if (words[block + ${shared.owner}] === ${mail.thread} || (${OTHER_ID}) !== 0 || free === 0)
-      return ${otherwise};
-    mail.openRemote(low, block);
-    ${slotOf(mail, posted)}
-    words[header + ${slot.askTicket}] = mail.jumps.next(low, slot);
-    if (!mail.sendRemote(low, ${indexIn(mail, 'low')}, block, slot))
-      throw scope.takeBack(low, slot);`;
+/** One try for a whole batch. */
+function pullCredits({ batch, remoteHalf }: Mailboxes): string {
+  const credits = batch || 1;
+  return `const used = ${actor.remoteDebt};
+    if (used > ${remoteHalf - credits} ||
+      atomics.compareExchange(block + ${word.remoteDebt}, used, used + ${credits}) !== used)
+      ${NOT_BEGUN}
+    debt -= ${credits};`;
 }
 
-/** 0 if the block is that of the actor `low`, `high`. */
-const OTHER_ID =
-  `(words[block + ${shared.idLow}] ^ low) | (words[block + ${shared.idHigh}] ^ high)`;
+/** All within SENDING-1. */
+function remotePost(mail: Mailboxes, writes: string): string {
+  const { sendPasses, sendActor, sendSlot } = threadOf(mail);
+  const leave = `${sendSlot} = 0; ${sendActor} = 0; ${sendPasses} += 1;`;
+  return `${sendPasses} += 1;
+    ${sendActor} = ${indexIn(mail, 'low')};
+    const used = ${actor.remoteDebt};
+    if (used >= ${mail.remoteHalf} ||
+      atomics.compareExchange(block + ${word.remoteDebt}, used, used + 1) !== used) {
+      ${leave}
+      ${NOT_BEGUN}
+    }
+    ${writeSlot(mail)}
+    ${writes}
+    ${own.seriesLow} = 0;
+    ${jumpPointer()}
+    ${sendSlot} = slot;
+    ${header.toLow} = low;
+    const below = ${actor.remoteStack};
+    if (below === ${STACK_CLOSED}) return slot;
+    ${header.next} = below;
+    if (atomics.compareExchange(block + ${word.remoteStack}, below, slot) !== below) return slot;
+    if (below === 0) { ${makeReady(mail)} }
+    ${leave}
+    return ${Posted.done};`;
+}
 
-/**
- * Statements that take a slot and write all but `toLow`. Two words at a time where they can: each
- * store has a check of its own.
- */
-function slotOf(mail: Mailboxes, { message, payloadBytes, writes, isAsk }: Posted): string {
-  const ask = isAsk === true
-    ? `${pairAt(slot.message)} = ${pairOf(message, mail.thread)};
-      words[header + ${slot.askTicket}] = ticket;
-      words[header + ${slot.replySlot}] = replySlot;`
-    : `${pairAt(slot.message)} = ${pairOf(message, 0)}; ${pairAt(slot.askTicket)} = 0n;`;
+/** JumpPointers.next. */
+function jumpPointer(): string {
+  const { jumpSlots, jumpActors } = PrivateBlock.offset;
+  return `const oldest = ${own.jumpOldest};
+    if (own[oldest + ${jumpActors / 4}] === low)
+      ${header.askTicket} = own[oldest + ${jumpSlots / 4}];
+    own[oldest + ${jumpSlots / 4}] = slot;
+    own[oldest + ${jumpActors / 4}] = low;
+    ${own.jumpOldest} = (oldest + 1) & ${JUMP - 1};`;
+}
+
+/** Notices.makeReady. */
+function makeReady(mail: Mailboxes): string {
+  const { readyStack, sleeping } = ThreadBlock.word;
+  return `if (atomics.compareExchange(block + ${word.ready}, 0, ${STACKED + mail.thread}) === 0) {
+    const owner = atomics.load(block + ${word.owner});
+    if (owner === 0) return ${Posted.unowned};
+    const thread = ${mail.threads} + owner * ${ThreadBlock.size / 4};
+    let expected = -1;
+    let seen = words[thread + ${readyStack}];
+    while (seen !== expected) {
+      expected = seen;
+      ${actor.readyNext} = seen;
+      seen = atomics.compareExchange(thread + ${readyStack}, seen, ${indexIn(mail, 'low')});
+    }
+    if (atomics.load(thread + ${sleeping}) !== 0) return ${Posted.unowned} - owner;
+  }`;
+}
+
+/** Takes a slot, and writes its stamp (Stamp.write), its form and half of its target. */
+function writeSlot(mail: Mailboxes): string {
+  const copied = [TIMESTAMP, TIMESTAMP + 1, idNode, idSequenceHigh, fromLow, fromHigh];
   return `${takeSlot(mail)}
-    const pairs = header >> 1;
-    ${pairAt(slot.next)} = ${pairOf(0, payloadBytes)};
-    ${pairAt(TIMESTAMP)} = ${stamped(TIMESTAMP)};
-    ${pairAt(slot.idNode)} = ${pairOf(mail.node, mail.thread)};
-    ${pairAt(slot.idSequenceLow)} = ${stamped(slot.idSequenceLow)} += 1n;
-    words[header + ${slot.fromLow}] = stamp[${slot.fromLow - TIMESTAMP}];
-    words[header + ${slot.fromHigh}] = stamp[${slot.fromHigh - TIMESTAMP}];
-    words[header + ${slot.toHigh}] = high;
-    ${ask}
-    const at = header + ${PAYLOAD};
-    ${writes}`;
-}
-
-/** A word of the header and the one behind it, in the slot and in the stamp. */
-const pairAt = (word: number): string => `longs[pairs + ${word / 2}]`;
-const stamped = (word: number): string => `stampLongs[${(word - TIMESTAMP) / 2}]`;
-
-/** The literal of a word and the one behind it. */
-function pairOf(first: number, second: number): string {
-  return `${(BigInt(second) << 32n) | BigInt(first >>> 0)}n`;
+    const sequence = (${stamped(idSequenceLow)} + 1) | 0;
+    ${stamped(idSequenceLow)} = sequence;
+    if (sequence === 0) ${stamped(idSequenceHigh)} += 1;
+    ${header.idSequenceLow} = sequence;
+    ${header.idThread} = ${mail.thread};
+    ${copied.map((n) => `words[at + ${n}] = ${stamped(n)};`).join(' ')}
+    ${header.toHigh} = high;
+    ${header.message} = form & ${~(BYTES_MASK << BYTES_SHIFT)};
+    ${header.payloadBytes} = (form >> ${BYTES_SHIFT}) & ${BYTES_MASK};`;
 }

@@ -7,6 +7,7 @@
  *   Its teller is that of SENDER-2; with development checks it goes through References.open.
  */
 import { ActorsError } from '../errors.js';
+import { MessageSlot } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import type { FieldsLayout, PlacedField } from '../message-layout.js';
 import { BY_REFERENCE } from '../phases.js';
@@ -14,8 +15,9 @@ import { ActorRefObject } from '../ref-object.js';
 import type { References } from '../references.js';
 import { compileIn } from './compile.js';
 import type { GeneratedMemory } from './compile.js';
-import { placeNames } from './places.js';
-import { localPost, remotePost } from './posts.js';
+import { actor, blockOf, own, slotIn, slotWord } from './places.js';
+import { finishPost, formOf, Posted } from './posts.js';
+import { joinOf, strideOf } from './series.js';
 import { GPU_REF_NAMES, WRITE } from './views.js';
 
 /** What openers need of their thread. */
@@ -55,6 +57,8 @@ export interface TargetObject {
   readonly high: number;
 }
 
+const PAYLOAD = MessageSlot.offset.inline / 4;
+
 const COERCED: Readonly<Partial<Record<PlacedField['kind'], string>>> = {
   i32: '| 0',
   u32: '>>> 0',
@@ -88,7 +92,7 @@ function readsOf({ fields }: FieldsLayout): string {
 
 function isWrong(kind: PlacedField['kind'], value: string): string {
   if (kind === 'ref')
-    return `!(${value} instanceof ActorRefObject) || ${value}.home.system !== system`;
+    return `${value}?.constructor !== ActorRefObject || ${value}.home.system !== system`;
   const coerced = COERCED[kind];
   const isOutOfRange = coerced === undefined ? '' : ` || (${value} ${coerced}) !== ${value}`;
   return `typeof ${value} !== 'number'${isOutOfRange}`;
@@ -166,28 +170,74 @@ export function fieldsOpener(
   );
 }
 
-/** The teller of a message with fields. @param owner names the message in errors */
+/** The names that the statements around a post use. */
+function postNames(scope: SendScope): Readonly<Record<string, unknown>> {
+  const { mail } = scope;
+  const { tell: postTell, tellWords: postWords, request: postRequest } = mail.posts;
+  return { scope, mail, own: mail.own, postTell, postWords, postRequest, finishPost };
+}
+
+/** The statement that goes on after `posted`, which is not done (SENDER-2). */
+function restOf(byStep: string): string {
+  return `if (posted === ${Posted.notBegun}) { ${byStep} }
+    else if (!finishPost(mail, low, posted)) throw scope.takeBack(low, posted);`;
+}
+
+/** The statements that write the fields to the slot which a post will take, if there is one. */
+function placeOf(mail: Mailboxes, layout: FieldsLayout): string {
+  return `const free = ${own.freeSlots};
+    if (free !== 0) {
+      const at = ${slotWord(mail, slotIn(mail, 'free'))} + ${PAYLOAD};
+      ${writesOf(layout)}
+    }`;
+}
+
+/** The words of a payload that is a ref, or one or two whole integers. */
+function wordsOf({ fields, bytes }: FieldsLayout): string | undefined {
+  if (bytes > 8) return undefined;
+  if (fields[0].kind === 'ref') return 'v0.low, v0.high';
+  if (fields.some(({ kind }) => kind !== 'i32' && kind !== 'u32')) return undefined;
+  const words = ['0', '0'];
+  for (const [n, { offset }] of fields.entries()) words[offset / 4] = `v${n} | 0`;
+  return words.join(', ');
+}
+
+/**
+ * The teller of a message with fields.
+ * @param owner names the message in errors
+ * @param isReply whether it can be answered: its view then needs a header of its own
+ */
 export function fieldsTeller(
   scope: SendScope,
   layout: FieldsLayout,
   message: number,
   owner: string,
+  isReply: boolean,
 ): Teller {
-  const { mail } = scope;
-  const posted = { message, payloadBytes: layout.bytes, writes: writesOf(layout) };
-  const all = ['low', 'high', ...layout.fields.map((_, n) => `v${n}`)].join(', ');
+  const values = layout.fields.map((_, n) => `v${n}`).join(', ');
+  const to = `low, high, ${formOf(message, layout.bytes)}`;
+  let post = `postTell(${to})`;
+  if (layout.bytes > 0) {
+    const words = wordsOf(layout);
+    post = words === undefined ? `(place(${values}), ${post})` : `postWords(${to}, ${words})`;
+  }
+  const join = `if (${own.seriesLow} === low && join(low, high, ${values}) === true) return;`;
+  // `tell` is small, so that V8 puts it into the handler, where the fields' object is never made.
   return compileIn(
     scope,
-    { ...placeNames(mail), ...checkNames(scope, layout, owner) },
-    `function postLocal(${all}) { ${localPost(mail, posted, `postRemote(${all})`)} }
-    function postRemote(${all}) { ${remotePost(mail, posted, `postByStep(${all})`)} }
-    function postByStep(${all}) {
-      ${openOf(layout, message)}
-      scope.send(low, slot);
+    { ...postNames(scope), ...checkNames(scope, layout, owner) },
+    `function place(${values}) { ${placeOf(scope.mail, layout)} }
+    function join(low, high, ${values}) {
+      ${joinOf(scope.mail, message, strideOf(layout), writesOf(layout))}
+    }
+    function rest(posted, low, high, ${values}) {
+      ${restOf(`${openOf(layout, message)} scope.send(low, slot);`)}
     }
     return function tell(low, high, fields) {
       ${readsOf(layout)}
-      postLocal(${all});
+      ${isReply ? '' : join}
+      const posted = ${post};
+      if (posted !== ${Posted.done}) rest(posted, low, high, ${values});
     };`,
   );
 }
@@ -199,18 +249,15 @@ export function fieldsRequester(
   message: number,
   owner: string,
 ): Requester {
-  const posted = { message, payloadBytes: layout.bytes, writes: writesOf(layout), isAsk: true };
-  const all = ['low, high, ticket, replySlot', ...layout.fields.map((_, n) => `v${n}`)].join(', ');
   return compileIn(
     scope,
-    { ...placeNames(scope.mail), ...checkNames(scope, layout, owner) },
-    `function postByStep(${all}) {
-      ${openOf(layout, message)}
-      scope.sendRequest(low, slot, ticket, replySlot);
-    }
-    return function request(low, high, fields, ticket, replySlot) {
+    { ...postNames(scope), ...checkNames(scope, layout, owner) },
+    `return function request(low, high, fields, ticket, replySlot) {
       ${readsOf(layout)}
-      ${localPost(scope.mail, posted, `postByStep(${all})`)}
+      ${placeOf(scope.mail, layout)}
+      const posted = postRequest(low, high, ${formOf(message, layout.bytes)}, ticket, replySlot);
+      if (posted === ${Posted.done}) return;
+      ${restOf(`${openOf(layout, message)} scope.sendRequest(low, slot, ticket, replySlot);`)}
     };`,
   );
 }
@@ -222,16 +269,21 @@ export function referenceTeller(
   message: number,
 ): Teller {
   const { mail } = scope;
-  const writes = `if (slot < values.length) values[slot] = value;
-    else references.keep(slot, value);`;
-  const posted = { message: message | BY_REFERENCE, payloadBytes: 0, writes };
-  const byStep = `scope.send(low, references.open(low, high, ${message}, value))`;
+  const form = formOf(message | BY_REFERENCE, 0);
   return compileIn(
     scope,
-    { ...placeNames(mail), scope, references, values: references.values, lent: references.lent },
+    { ...postNames(scope), references, values: references.values, lent: references.lent },
     `return function tell(low, high, value) {
-      if (lent.isLending) return ${byStep};
-      ${localPost(mail, posted, byStep)}
+      const block = ${blockOf(mail, 'low')};
+      const slot = ${slotIn(mail, own.freeSlots)};
+      const isKept = !lent.isLending && ${actor.owner} === ${mail.thread};
+      const posted = isKept ? postTell(low, high, ${form}) : ${Posted.notBegun};
+      if (posted !== ${Posted.notBegun}) {
+        if (slot < values.length) values[slot] = value;
+        else references.keep(slot, value);
+      }
+      if (posted === ${Posted.done}) return;
+      ${restOf(`scope.send(low, references.open(low, high, ${message}, value));`)}
     };`,
   );
 }

@@ -2,23 +2,26 @@
  * Turns: one function for each behaviour on each worker. It runs the turn of an actor, and goes on
  * with the run queue for as long as that has actors of the same behaviour.
  *
- * Two things are for V8. `self` and the views are fields of `own`, whose shape no other object has:
- * such a field is a constant until it is assigned, which is when a handler first keeps one
+ * Two things are for V8. `self` and the views are fields of `kept`, whose shape no other object
+ * has: such a field is a constant until it is assigned, which is when a handler first keeps one
  * (TURN-2). And `constants` are read before the loops: what a loop takes from a closure is known
  * too late for its accesses to be folded.
  */
-import { ActorBlock, ThreadBlock } from '../layouts.js';
+import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import { Phase } from '../phases.js';
 import { compileIn } from './compile.js';
-import { dispatchNames, dispatchOf, messageNames } from './dispatch.js';
+import { dispatchNames, dispatchOf, handleOf, messageNames } from './dispatch.js';
 import type { DispatchedMessage, DispatchScope, HeldHandler } from './dispatch.js';
-import { blockOf, indexIn } from './places.js';
+import { frontAt } from './lists.js';
+import { actor, blockOf, indexIn, own, slotIn, slotWord, stamped, threadOf } from './places.js';
+import { seriesOf } from './series.js';
 import { EXPIRED } from './views.js';
 import type { FieldsViewObject } from './views.js';
 
 /** What turns need of a program. */
 export interface TurnProgram {
+  readonly code: { readonly returned?: unknown };
   readonly dispatched: readonly DispatchedMessage[];
   /** Of a behaviour with shared state. */
   readonly StateView: (new () => FieldsViewObject) | undefined;
@@ -28,10 +31,8 @@ export interface TurnProgram {
 export interface TurnWorker<S> {
   /** Reductions of a turn (ACTORS-S3). */
   readonly reductions: number;
-  /** Counts the messages that were handled. Of an own buffer, so that its place is a constant. */
-  readonly handled: Int32Array;
-  /** What stands between two turns. Returns the next entry of the run queue, or 0 to stop. */
-  readonly next: () => number;
+  /** By behaviour, from its first turn on this worker. */
+  readonly compiled: readonly (Turns | undefined)[];
   /** The `self` of an isolate-state actor. */
   instance(block: number): S;
   /** A `self` that shared-state actors have by turns. */
@@ -45,14 +46,18 @@ export interface TurnWorker<S> {
 /** See the file's header. */
 export interface Turns {
   /**
-   * Begins with an actor that is ready for a turn. Returns the first result of `next` that it does
-   * not run. What a handler throws comes through: within a `try` its call took 12 ns more.
+   * Begins with the actor `ready` of the private block. Returns the behaviour of the next such, or
+   * NOBODY. What a handler throws comes through: within a `try` its call took 12 ns more.
    */
-  readonly run: (index: number) => number;
+  readonly run: (isNested: boolean) => number;
   /** Ends `self` and the views of a turn that threw (VIEW-1). */
   readonly abort: () => void;
 }
 
+/** Turns have taken no actor out of the run queue that has not had its turn. */
+export const NOBODY = -1;
+
+const { fromLow, fromHigh } = MessageSlot.plain;
 const { plain, word } = ActorBlock;
 const thread = ThreadBlock.word;
 
@@ -61,26 +66,48 @@ export function compileTurns<S>(
   scope: DispatchScope,
   worker: TurnWorker<S>,
   behaviour: number,
-  { dispatched, StateView }: TurnProgram,
+  { code, dispatched, StateView }: TurnProgram,
 ): Turns {
   const { words, mail, references: { isChecked } } = scope;
   const self = StateView === undefined ? ISOLATE_SELF : sharedSelf(isChecked);
   const views = (statement: (n: number) => string): string =>
     dispatched.map((_, n) => statement(n)).join(' ');
-  const held = `${self.renew} worker.hold(index, self, { result, view }, reductions); break turn;`;
-  const stopped = `self.stopRequested = false; ${self.leave} worker.stop(index); break turn;`;
-  const own: object = Object.create({});
-  const constants = { words, own, worker, handled: worker.handled, ...dispatchNames(scope) };
+  const held = `${self.renew} worker.hold(index, self, { result, view }, reductions);`;
+  const stopped = `self.stopRequested = false; ${self.leave} worker.stop(index);`;
+  const kept: object = Object.create({});
+  const { compiled } = worker;
+  const constants = { words, kept, worker, compiled, ...dispatchNames(scope) };
+  const names = { constants, kept, worker, StateView, ...messageNames(dispatched) };
+  const prologue = `const { ${Object.keys(constants).join(', ')} } = constants;`;
+  // By message, from its first series. Each returns the reductions left; -1 if it ended the turn.
+  const series: unknown[] = dispatched.map(() => undefined);
+  const compileSeries = (n: number): unknown => (series[n] = compileIn(
+    scope,
+    names,
+    `return function runSeries(given, index, slot, left) {
+      ${prologue}
+      const self = ${StateView === undefined ? 'given' : 'kept.self'};
+      const block = ${blockOf(mail, 'index')};
+      const at = ${slotWord(mail, slotIn(mail, 'slot'))};
+      let reductions = left | 0;
+      ${seriesOf(mail, {
+        stride: dispatched[n].stride,
+        handle: handleOf(scope, dispatched[n], n, `${held} return -1;`),
+        after: `if (self.stopRequested === true) { ${stopped} return -1; }`,
+      })}
+    };`,
+  ));
   return compileIn(
     scope,
-    { constants, own, worker, StateView, ...messageNames(dispatched) },
-    `${self.renew} ${views((n) => `own.view${n} = new View${n}();`)}
-    function runTurns(first) {
-      const { ${Object.keys(constants).join(', ')} } = constants;
-      let index = ${indexIn(mail, 'first')};
-      do {
+    { ...names, series, compileSeries },
+    `${self.renew} ${views((n) => `kept.view${n} = new View${n}();`)}
+    function runTurns(isNested) {
+      ${prologue}
+      let index = ${indexIn(mail, own.ready)};
+      for (;;) {
         const block = ${blockOf(mail, 'index')};
         ${beginOf(mail)}
+        ${own.seriesMask} = ${code.returned === undefined ? -1 : 0};
         ${self.enter}
         turn: {
           ${dispatchOf(scope, dispatched, { held, stopped })}
@@ -88,12 +115,12 @@ export function compileTurns<S>(
           ${REQUEUE}
         }
         ${endOf(mail)}
-        index = ${indexIn(mail, 'worker.next()')};
-      } while (${isReady(mail, behaviour)});
-      return index;
+        { ${nextOf(mail, behaviour)} }
+      }
     }
+    function checkpoint() {}
     function abort() {
-      ${self.abort} ${isChecked ? views((n) => `own.view${n}.at = ${EXPIRED};`) : ''}
+      ${self.abort} ${isChecked ? views((n) => `kept.view${n}.at = ${EXPIRED};`) : ''}
     }
     return { run: runTurns, abort };`,
   );
@@ -113,15 +140,15 @@ const ISOLATE_SELF: SelfStatements =
   { renew: '', enter: 'const self = worker.instance(block);', leave: '', abort: '' };
 
 function sharedSelf(isChecked: boolean): SelfStatements {
-  const leave = isChecked ? `own.state.at = ${EXPIRED}; own.self.low = 0;` : '';
+  const leave = isChecked ? `kept.state.at = ${EXPIRED}; kept.self.low = 0;` : '';
   return {
-    renew: 'own.state = new StateView(); own.self = worker.sharedSelf(own.state);',
-    enter: `const self = own.self;
+    renew: 'kept.state = new StateView(); kept.self = worker.sharedSelf(kept.state);',
+    enter: `const self = kept.self;
       self.low = low;
       self.high = high;
-      own.state.at = words[block + ${plain.heapWord}];`,
+      kept.state.at = words[block + ${plain.heapWord}];`,
     leave,
-    abort: `own.self.stopRequested = false; ${leave}`,
+    abort: `kept.self.stopRequested = false; ${leave}`,
   };
 }
 
@@ -132,7 +159,8 @@ function beginOf({ threadBlock }: Mailboxes): string {
     words[${threadBlock + thread.inHand}] = 0;
     words[${threadBlock + thread.turnActor}] = index;
     words[${threadBlock + thread.turnSequence}] += 1;
-    mail.stamp.setFrom(low, high);
+    ${stamped(fromLow)} = low;
+    ${stamped(fromHigh)} = high;
     if (words[block + ${word.remoteStack}] !== 0) mail.refill(block);`;
 }
 
@@ -146,12 +174,34 @@ const REQUEUE = `if (words[block + ${plain.localDebt}] < 0) mail.returnCredits(b
  * long, in native code to its end, does not count as ended (ACTORS-W3).
  */
 function endOf({ threadBlock }: Mailboxes): string {
-  return `mail.stamp.setFrom(0, 0); words[${threadBlock + thread.turnSequence}] += 1;`;
+  return `checkpoint();
+    ${stamped(fromLow)} = ${stamped(fromHigh)} = ${own.seriesMask} = ${own.seriesLow} = 0;
+    words[${threadBlock + thread.turnSequence}] += 1;`;
 }
 
-/** Whether actor `index` has the behaviour and a usual turn here. Block 0 is nobody's. */
-function isReady(mail: Mailboxes, behaviour: number): string {
-  const of = (field: number): string => `words[${blockOf(mail, 'index')} + ${field}]`;
-  return `${of(word.owner)} === ${mail.thread} && ${of(plain.behaviour)} === ${behaviour} &&
-    ${of(word.phase)} === ${Phase.running} && (${of(plain.epoch)} | ${of(plain.activation)}) === 0`;
+/**
+ * Takes `index` from the front (RUN-QUEUE-2), if its turn is a usual one and the worker has nothing
+ * else to do. Turns of another behaviour are called from here, one call deep: a dialogue of two
+ * then costs one direct call a round.
+ */
+function nextOf(mail: Mailboxes, behaviour: number): string {
+  return `const position = ${own.frontHead};
+    const turns = (${own.turns} - 1) | 0;
+    if (position === ${own.frontTail} || ${own.frontLimit} === 0 || turns <= 0 ||
+      ${own.handled} >= ${own.budget} || ${threadOf(mail).stealRequest} !== 0) return ${NOBODY};
+    index = ${indexIn(mail, frontAt('position'))};
+    const block = ${blockOf(mail, 'index')};
+    if (${actor.owner} !== ${mail.thread} || ${actor.phase} !== ${Phase.running} ||
+      (${actor.epoch} | ${actor.activation}) !== 0) return ${NOBODY};
+    const behaviour = ${actor.behaviour};
+    ${own.frontHead} = position + 1;
+    ${own.turns} = turns;
+    if (behaviour !== ${behaviour}) {
+      ${own.ready} = index;
+      const other = compiled[behaviour];
+      if (isNested === true || other === undefined) return behaviour;
+      const next = other.run(true);
+      if (next !== ${behaviour}) return next;
+      index = ${indexIn(mail, own.ready)};
+    }`;
 }

@@ -12,7 +12,7 @@ import { indexOfId } from '../actor-id.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
 import { ActorsError } from '../errors.js';
 import { MessageSlot } from '../layouts.js';
-import { BY_REFERENCE, HOLDS_REFS, RETURNED_MESSAGE, TIMER_MESSAGE } from '../phases.js';
+import { BY_REFERENCE, HOLDS_REFS, RETURNED_MESSAGE, SERIES, TIMER_MESSAGE } from '../phases.js';
 import { refuseRequest } from '../reply.js';
 import { causeBits, postLetter, WITHOUT_PAYLOAD } from '../returned-letters.js';
 import type { IdWords } from '../spawn.js';
@@ -40,7 +40,7 @@ const KIND_SHIFT = 16;
 const KIND_BITS = 3 << KIND_SHIFT;
 
 /** What a letter's word says on its way: not how its payload lies in the sender's memory. */
-const LETTER_BITS = ~KIND_BITS & ~BY_REFERENCE & ~TIMER_MESSAGE;
+const LETTER_BITS = ~KIND_BITS & ~BY_REFERENCE & ~TIMER_MESSAGE & ~SERIES;
 
 const NOBODY: IdWords = Object.freeze({ low: 0, high: 0 });
 

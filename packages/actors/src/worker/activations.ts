@@ -81,10 +81,17 @@ export class Activations {
     if (activation.kind === 'init') this.inits.set(index, settled);
   }
 
-  /** Lets go of an actor before its promise settles. */
+  /**
+   * Lets go of an actor before its promise settles. The block names a handler's message until
+   * `clear`, when that has ended: a successor would else deliver it again (ACTORS-W4).
+   */
   drop(index: number): void {
+    if (this.byActor.get(index)?.kind !== 'handler') this.clear(index);
     this.byActor.delete(index);
     this.inits.delete(index);
+  }
+
+  clear(index: number): void {
     this.words[this.blocks + index * BLOCK_WORDS + ACTIVATION] = 0;
   }
 

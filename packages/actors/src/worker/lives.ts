@@ -27,9 +27,10 @@ import type { FinalEnd } from '../final-end.js';
 import { ActorBlock } from '../layouts.js';
 import { exitOf, EXITS, Phase, reasonNumber, reasonOf, Report, Signal } from '../phases.js';
 import { endUnanswered, refuseRequest } from '../reply.js';
+import { hasFollowers, moveToFollower } from '../series.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
-import { Activations } from './activations.js';
+import { Activations, ACTIVE } from './activations.js';
 import type { Activation } from './activations.js';
 import { isFenced } from './fence.js';
 import { HandlerSteps } from './handler-steps.js';
@@ -44,8 +45,7 @@ const BLOCK_WORDS = ActorBlock.size / 4;
 // Read once: a struct's tables are slow objects in V8, too slow for each end.
 const {
   activation: ACTIVATION, behaviour: BEHAVIOUR, epoch: EPOCH, instance: INSTANCE,
-  restartType: RESTART_TYPE,
-  scheduled: SCHEDULED,
+  mailboxHead: HEAD, restartType: RESTART_TYPE, scheduled: SCHEDULED,
 } = ActorBlock.plain;
 const {
   exitDetail: EXIT_DETAIL, exitReason: EXIT_REASON, idHigh: ID_HIGH, idLow: ID_LOW,
@@ -146,7 +146,8 @@ export class Lives {
     const fulfilled = (): void => {
       view.at = this.thread.payloadWord(0);
       endUnanswered(this.thread, slot);
-      this.thread.finish(slot);
+      if (!moveToFollower(this.thread.mail, slot)) this.thread.finish(slot);
+      this.activations.clear(index);
       if (self.stopRequested) this.end(index, 'normal');
       else if (this.news.run(index))
         this.thread.mail.reschedule(index, this.blockOf(index));
@@ -154,6 +155,7 @@ export class Lives {
     const rejected = (error: unknown): void => {
       view.at = this.thread.payloadWord(0);
       this.failInHand(index, slot, 'crashed', error);
+      this.activations.clear(index);
       this.end(index, 'crashed', error);
     };
     if (isThenable(result)) {
@@ -219,9 +221,12 @@ export class Lives {
   abandon(index: number, reason: ExitReason, text: string): void {
     const block = this.blockOf(index);
     const held = this.words[block + ACTIVATION];
-    // Else a thread that died too has done it.
-    if (held > 0 && this.thread.mail.isFor(this.words[block + ID_LOW], held))
-      this.failInHand(index, held, reason, new Error(text));
+    const { mail } = this.thread;
+    // Else it has ended already. The last of a series is not in hand while it is in the list.
+    const isInHand = held > 0 && mail.isFor(this.words[block + ID_LOW], held) &&
+      (held !== this.words[block + HEAD] || hasFollowers(mail, held));
+    if (isInHand) this.failInHand(index, held, reason, new Error(text));
+    if (held > 0) this.words[block + ACTIVATION] = ACTIVE;
     this.ended(index, block, reason, text, new Error(text), Report.exited | Report.death);
   }
 
@@ -320,6 +325,7 @@ export class Lives {
     const text = closed === undefined ? '' : asTurn(this.thread, index, closed);
     activation.view.at = this.thread.payloadWord(0);
     this.failInHand(index, activation.slot, reason, undefined);
+    this.activations.clear(index);
     const program = this.thread.programs[this.words[block + BEHAVIOUR]];
     if (program?.stateLayout === undefined) return text;
     const { scratch } = this.thread.memory.region.plan.sections;

@@ -12,6 +12,7 @@
  */
 import type { ExitListener } from '../exit-event.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
+import { PrivateBlock } from '../private-block.js';
 import type { Mailboxes } from '../mailbox.js';
 import { drainInbox } from '../reply.js';
 import type { ActorThread } from '../thread.js';
@@ -25,6 +26,7 @@ const BLOCK_WORDS = ActorBlock.size / 4;
 // Read once: a struct's tables are slow objects in V8, too slow for each turn.
 const OWNER = ActorBlock.word.owner;
 const SCHEDULED = ActorBlock.plain.scheduled;
+const HANDLED = PrivateBlock.plain.handled;
 const { handed: HANDED, inbox: INBOX, readyStack: READY_STACK } = ThreadBlock.word;
 /** Turns in a row of a step that looks at no clock. */
 const UNTIMED_TURNS = 1_024;
@@ -57,9 +59,9 @@ export class Scheduler {
 
   /** A closure, like those of WorkerTurns. */
   private createStep(): Scheduler['step'] {
-    const { thread, words, clock, stealing, turns, mail: { threadBlock } } = this;
+    const { thread, words, clock, stealing, turns, mail: { own, threadBlock } } = this;
     return (budget, untilMs = Infinity) => {
-      turns.handled[0] = 0;
+      own[HANDLED] = 0;
       if (words[threadBlock + INBOX] !== 0) drainInbox(thread);
       if (thread.waits.size > 0) thread.waits.retry();
       if (words[threadBlock + HANDED] !== 0) stealing.takeHanded();
@@ -68,7 +70,7 @@ export class Scheduler {
         const count = untilMs === Infinity ? UNTIMED_TURNS : clock.untilLook;
         const ran = turns.run(count, budget);
         const isLate = untilMs !== Infinity && clock.pass(ran) >= untilMs;
-        if (isLate || ran < count) return turns.handled[0];
+        if (isLate || ran < count) return own[HANDLED];
       }
     };
   }

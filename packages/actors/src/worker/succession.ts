@@ -22,6 +22,7 @@ import type { WorkerDeath } from '../protocol.js';
 import { quiescence } from '../quiescence.js';
 import { RelationSurvey } from '../relation-survey.js';
 import { refuseRequest } from '../reply.js';
+import { hasFollowers } from '../series.js';
 import type { ActorThread } from '../thread.js';
 import type { Scheduler } from './scheduler.js';
 import { SlotSurvey } from './slot-survey.js';
@@ -238,7 +239,13 @@ export class Succession {
     const { lives } = this.#scheduler;
     const { reason, text } = this.#death;
     const inHand = this.#words[this.#at + own.inHand];
-    if (mail.get(index)?.includes(inHand) === true)
+    // Its credit was counted with the list (SERIES-2). What an activation holds ends with that.
+    const isOfSeries =
+      this.#words[block + plain.mailboxHead] === inHand &&
+      this.#words[block + plain.activation] !== inHand &&
+      hasFollowers(this.#mail, inHand);
+    if (isOfSeries) this.#mail.take(block);
+    if (isOfSeries || mail.get(index)?.includes(inHand) === true)
       lives.failInHand(index, inHand, reason, new Error(text));
     const phase = Atomics.load(this.#words, block + word.phase);
     if (phase !== Phase.free && phase !== Phase.down) lives.abandon(index, reason, text);

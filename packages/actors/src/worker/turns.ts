@@ -2,14 +2,15 @@
  * The turns of a worker: takes actors from the run queue to the turns of their behaviours
  * (generated/turns.ts), and does for those what is rare.
  *
- * `run` and `next` are closures: V8 takes what they enclose, the shared memory first, for constants
- * of their code. Imported names are no constants to it, so those are read once, up here.
+ * `run` is a closure: V8 takes what it encloses, the shared memory first, for constants of its
+ * code. Imported names are no constants to it, so those are read once, up here.
  */
 import type { HeldHandler } from '../generated/dispatch.js';
-import { compileTurns } from '../generated/turns.js';
+import { compileTurns, NOBODY } from '../generated/turns.js';
 import type { Turns, TurnWorker } from '../generated/turns.js';
 import type { FieldsViewObject } from '../generated/views.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
+import { PrivateBlock } from '../private-block.js';
 import { INITIAL_REDUCTIONS } from '../limits.js';
 import { Phase } from '../phases.js';
 import { UnknownBehaviours } from '../unknown-behaviours.js';
@@ -26,13 +27,13 @@ const INDEX_MASK = 2 ** 20 - 1;
 const { idLow: ID_LOW, idHigh: ID_HIGH, owner: OWNER, phase: PHASE } = ActorBlock.word;
 const { activation: ACTIVATION, behaviour: BEHAVIOUR, epoch: EPOCH } = ActorBlock.plain;
 const { inHand, stealRequest, turnActor, turnSequence } = ThreadBlock.word;
+const { budget: BUDGET, handled: HANDLED, ready: READY, turns: TURNS } = PrivateBlock.plain;
+const BUDGET_MAX = 2 ** 30;
 
 /** See the file's header. */
 export class WorkerTurns implements TurnWorker<ActorSelf> {
   reductions = INITIAL_REDUCTIONS;
-  /** Resumed handlers count too. */
-  readonly handled: Int32Array = new Int32Array(new ArrayBuffer(4));
-  readonly next: () => number;
+  readonly compiled: (Turns | undefined)[] = [];
   /**
    * Runs at most `count` turns, while actors are runnable and fewer than `budget` messages are
    * handled. Returns how many. Stale entries of the queue do nothing (SCHEDULER-1).
@@ -40,43 +41,38 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
   readonly run: (count: number, budget: number) => number;
   private readonly home: WorkerHome;
   private readonly lives: Lives;
-  /** By behaviour, from its first turn on this worker. */
-  private readonly compiled: (Turns | undefined)[] = [];
 
   constructor(home: WorkerHome, lives: Lives, stealing: Stealing) {
     this.home = home;
     this.lives = lives;
-    const { words, index: me, mail: { blocks, runQueue, threadBlock } } = home.thread;
-    const { compiled, handled } = this;
-    const request = threadBlock + stealRequest;
-    const limits = { turns: 0, budget: 0 };
-    this.next = () => {
-      if (words[request] !== 0) stealing.answer();
-      return --limits.turns > 0 && handled[0] < limits.budget ? runQueue.pop() : 0;
+    const { words, index: me, mail: { own, blocks, runQueue, threadBlock } } = home.thread;
+    const { compiled } = this;
+    const makeReady = (index: number): number => {
+      const block = blocks + (index & INDEX_MASK) * BLOCK_WORDS;
+      // Plain loads: of its own actors only this thread changes these words (MAILBOX-4).
+      if (words[block + OWNER] !== me || words[block + PHASE] !== RUNNING) return NOBODY;
+      const isUsual = (words[block + EPOCH] | words[block + ACTIVATION]) === 0;
+      if (!isUsual && this.preempts(index, block)) return NOBODY;
+      own[READY] = index;
+      return words[block + BEHAVIOUR];
     };
     this.run = (count, budget) => {
-      limits.turns = count;
-      limits.budget = budget;
-      for (let index = handled[0] < budget ? runQueue.pop() : 0; index !== 0;) {
-        const block = blocks + (index & INDEX_MASK) * BLOCK_WORDS;
-        let turns: Turns | undefined;
-        // Plain loads: of its own actors only this thread changes these words (MAILBOX-4).
-        if (words[block + OWNER] === me && words[block + PHASE] === RUNNING) {
-          const isUsual = (words[block + EPOCH] | words[block + ACTIVATION]) === 0;
-          if (isUsual || !this.preempts(index, block))
-            turns = compiled[words[block + BEHAVIOUR]] ?? this.compile(index, block);
-        }
-        if (turns !== undefined) {
-          try {
-            index = turns.run(index);
-            continue;
-          } catch (error) {
-            this.failed(turns, error);
+      own[BUDGET] = Math.min(budget, BUDGET_MAX);
+      for (own[TURNS] = count; own[TURNS] > 0 && own[HANDLED] < budget; own[TURNS] -= 1) {
+        const index = runQueue.pop();
+        if (index === 0) break;
+        let behaviour = makeReady(index);
+        try {
+          while (behaviour >= 0) {
+            const turns = compiled[behaviour];
+            behaviour = turns === undefined ? this.compile(behaviour) : turns.run(false);
           }
+        } catch (error) {
+          this.failed(error);
         }
-        index = this.next();
+        if (words[threadBlock + stealRequest] !== 0) stealing.answer();
       }
-      return count - limits.turns;
+      return count - own[TURNS];
     };
   }
 
@@ -97,14 +93,16 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
     this.lives.end(index, 'normal');
   }
 
-  /** Undefined if the actor has to wait until its behaviour is imported. */
-  private compile(index: number, block: number): Turns | undefined {
+  /** Returns the behaviour; NOBODY if the ready actor has to wait until that is imported. */
+  private compile(behaviour: number): number {
     const { thread } = this.home;
-    const behaviour = thread.words[block + BEHAVIOUR];
     const program = thread.programs[behaviour];
-    if (program === undefined) this.lives.starts.park(index, [behaviour]);
-    else this.compiled[behaviour] = compileTurns(thread, this, behaviour, program);
-    return this.compiled[behaviour];
+    if (program === undefined) {
+      this.lives.starts.park(thread.mail.own[READY], [behaviour]);
+      return NOBODY;
+    }
+    this.compiled[behaviour] = compileTurns(thread, this, behaviour, program);
+    return behaviour;
   }
 
   /** True if a lease or an activation has taken the place of the turn. */
@@ -122,20 +120,20 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
     const steps = this.lives.stepsOf(index);
     if (steps === undefined) return;
     const { thread } = this.home;
-    this.handled[0] += 1;
+    thread.mail.own[HANDLED] += 1;
     thread.mail.stamp.setFrom(thread.words[block + ID_LOW], thread.words[block + ID_HIGH]);
     asTurn(thread, index, () => steps.run(this.reductions));
     thread.mail.stamp.setFrom(0, 0);
   }
 
   /** Ends the turn that threw. What was thrown between two turns is no actor's fault. */
-  private failed(turns: Turns, error: unknown): void {
+  private failed(error: unknown): void {
     const { thread } = this.home;
     const { words, mail } = thread;
     if ((words[mail.threadBlock + turnSequence] & 1) === 0) throw error;
     const index = words[mail.threadBlock + turnActor];
     const slot = words[mail.threadBlock + inHand];
-    turns.abort();
+    this.compiled[words[thread.blockOf(index) + BEHAVIOUR]]?.abort();
     if (error instanceof UnknownBehaviours) {
       mail.putBack(thread.blockOf(index), slot);
       this.lives.starts.park(index, error.indices);

@@ -3,7 +3,7 @@ export type {
   Call, Exploration, ExplorerOptions, Outcome, Scenario, ThreadContext,
 } from './explorer.js';
 export {
-  instrumentWords, longsOver,
+  instrumentWords,
   withInstrumentedAtomics,
   withoutWrites,
 } from './instrumented-words.js';

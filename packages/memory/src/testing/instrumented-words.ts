@@ -57,18 +57,6 @@ export function withoutWrites(
   });
 }
 
-/** A stand-in for the 64-bit view of these words, to write to: a store is two of theirs. */
-export function longsOver(words: Int32Array): BigInt64Array {
-  return new Proxy(new BigInt64Array(0), {
-    get: () => assert.fail('instrumented longs are only written'),
-    set(_target, key, value: bigint): boolean {
-      words[2 * wordOf(key)] = Number(BigInt.asIntN(32, value));
-      words[2 * wordOf(key) + 1] = Number(value >> 32n);
-      return true;
-    },
-  });
-}
-
 function wordOf(key: string | symbol): number {
   if (typeof key === 'symbol') return -1;
   const word = Number(key);

@@ -1,0 +1,68 @@
+/** Statements for the owner of the actor at `block`: its mail and its run queue. */
+import { ActorBlock, MessageSlot } from '../layouts.js';
+import { FRONT_ENTRIES, PrivateBlock } from '../private-block.js';
+import type { Mailboxes } from '../mailbox.js';
+import { actor, header, own, slotWord, threadOf } from './places.js';
+
+const PAYLOAD = MessageSlot.offset.inline / 4;
+
+/** Appends slots that are linked in order (Mailboxes.appendList). */
+export function appendList(mail: Mailboxes, first: string, last: string): string {
+  return `const tail = ${actor.mailboxTail};
+    if (tail === 0) ${actor.mailboxHead} = ${first};
+    else words[${slotWord(mail, 'tail')} + ${MessageSlot.plain.next}] = ${first};
+    ${actor.mailboxTail} = ${last};`;
+}
+
+/**
+ * Turns the stack from `newest` round and appends it (MAILBOX-6), and fetches ahead (JUMP-1). The
+ * pointer of the oldest message names one that was handled, and is in use again.
+ */
+export function appendStack(mail: Mailboxes): string {
+  const { refilling } = threadOf(mail);
+  return `${refilling} = newest;
+    let turned = 0;
+    let rest = newest;
+    while (rest !== 0) {
+      const at = ${slotWord(mail, 'rest')};
+      const below = ${header.next};
+      ${own.fetched} = words[at + ${PAYLOAD}];
+      const jump = ${header.askTicket};
+      if (jump > 0 && jump <= ${mail.slotCount} && below !== 0 && ${header.askThread} === 0)
+        ${own.fetched} = words[${slotWord(mail, 'jump')}];
+      ${header.next} = turned;
+      turned = rest;
+      rest = below;
+    }
+    ${appendList(mail, 'turned', 'newest')}
+    ${refilling} = 0;`;
+}
+
+/** Takes in the mail of other threads, if there is some (Mailboxes.refill). */
+export function refill(mail: Mailboxes): string {
+  return `if (${actor.remoteStack} !== 0) {
+    const newest = atomics.exchange(block + ${ActorBlock.word.remoteStack}, 0);
+    ${appendStack(mail)}
+  }`;
+}
+
+/** Gives back the credit of a message that is taken in hand (Mailboxes.take). Not for routines. */
+export function giveCredit({ batch }: Mailboxes): string {
+  return `const debt = (${actor.localDebt} - 1) | 0;
+    ${actor.localDebt} = debt;
+    if (debt < ${0 - batch}) mail.returnCredits(block);`;
+}
+
+/** The entry at a position of the run queue's front (RUN-QUEUE-2). */
+export function frontAt(position: string): string {
+  return `own[(${position} & ${FRONT_ENTRIES - 1}) + ${PrivateBlock.offset.front / 4}]`;
+}
+
+/** Mailboxes.schedule, if the front takes the actor; or else runs `otherwise`, which returns. */
+export function schedule(index: string, otherwise: string): string {
+  return `const end = ${own.frontTail};
+    if (((end - ${own.frontHead}) | 0) >= ${own.frontLimit} || ${actor.isNew} !== 0) ${otherwise}
+    ${actor.scheduled} = 1;
+    ${frontAt('end')} = ${index};
+    ${own.frontTail} = end + 1;`;
+}

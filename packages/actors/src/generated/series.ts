@@ -1,0 +1,75 @@
+/** Statements that add a tell to a series (../series.ts), and that handle one. */
+import { MessageSlot } from '../layouts.js';
+import { INLINE_BYTES } from '../limits.js';
+import type { Mailboxes } from '../mailbox.js';
+import type { FieldsLayout } from '../message-layout.js';
+import { SERIES } from '../phases.js';
+import { LAST_SHIFT, POSITION, SERIES_MAX } from '../series.js';
+import { giveCredit } from './lists.js';
+import { actor, blockOf, header, own, slotIn, slotWord, stamped } from './places.js';
+
+const PAYLOAD = MessageSlot.offset.inline / 4;
+const LAST_BITS = (SERIES_MAX - 1) << LAST_SHIFT;
+const SEQUENCE = stamped(MessageSlot.plain.idSequenceLow);
+
+/** Words from one payload of a series to the next, so that fields of 8 bytes stay aligned. */
+export function strideOf({ bytes }: FieldsLayout): number {
+  return bytes <= 4 ? bytes / 4 : 2 * Math.ceil(bytes / 8);
+}
+
+/**
+ * Statements that add a tell for `low`, `high` to the slot that was posted last, to `low`, and
+ * return whether they did (SERIES-1).
+ * @param writes statements that write the payload at word `at`
+ */
+export function joinOf(mail: Mailboxes, message: number, stride: number, writes: string): string {
+  const most = Math.min(SERIES_MAX, Math.floor(INLINE_BYTES / 4 / stride));
+  return `const block = ${blockOf(mail, 'low')};
+    const slot = ${slotIn(mail, own.seriesSlot)};
+    const at = ${slotWord(mail, 'slot')};
+    const word = ${header.message};
+    const position = ((word >> ${LAST_SHIFT}) & ${SERIES_MAX - 1}) + 1;
+    const debt = ${actor.localDebt};
+    const sequence = (${SEQUENCE} + 1) | 0;
+    const differs = (${header.toHigh} ^ high) | (${actor.mailboxTail} ^ slot) |
+      ${actor.remoteStack} | ((word & ${~(SERIES | LAST_BITS)}) ^ ${message});
+    if (differs !== 0 || position >= ${most} || debt >= ${mail.localHalf} || sequence === 0)
+      return false;
+    const payload = at + ${PAYLOAD} + position * ${stride};
+    { const at = payload; ${writes} }
+    ${SEQUENCE} = sequence;
+    ${actor.localDebt} = debt + 1;
+    ${header.message} = ${SERIES | message} | (position << ${LAST_SHIFT});
+    return true;`;
+}
+
+/** One message in the loop over a series. */
+export interface SeriesStatements {
+  readonly stride: number;
+  /** Runs its handler for the payload at word `payload`. */
+  readonly handle: string;
+  /** Follows when it has ended. */
+  readonly after: string;
+}
+
+/**
+ * Statements that handle the series at word `at` of the actor at `block`, up to its last message,
+ * which they leave alone in the slot (SERIES-2). They return the `reductions` that are left.
+ */
+export function seriesOf(mail: Mailboxes, { stride, handle, after }: SeriesStatements): string {
+  return `const last = (${header.message} >> ${LAST_SHIFT}) & ${SERIES_MAX - 1};
+    for (let position = words[at + ${POSITION}] & ${SERIES_MAX - 1}; position < last; position++) {
+      if (reductions <= 0) return 0;
+      reductions = (reductions - 1) | 0;
+      ${giveCredit(mail)}
+      ${own.handled} += 1;
+      const payload = at + ${PAYLOAD} + position * ${stride};
+      ${handle}
+      words[at + ${POSITION}] = position + 1;
+      ${after}
+    }
+    for (let word = at + ${PAYLOAD}; word < at + ${PAYLOAD + stride}; word++)
+      words[word] = words[word + last * ${stride}];
+    ${header.message} &= ${~(SERIES | LAST_BITS)};
+    return reductions;`;
+}

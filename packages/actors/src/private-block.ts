@@ -1,0 +1,38 @@
+/** The layout of a thread's own words. They are in the region so that its routines reach them. */
+import { struct } from '@ganglion/runtime/layout';
+
+/** How far back a jump pointer points: about the loads that a core has under way at once. 2^n. */
+export const JUMP = 8;
+
+/** Entries of the front of a run queue (RUN-QUEUE-2). 2^n. */
+export const FRONT_ENTRIES = 1_024;
+
+/** What a thread shares with its routines and with no other thread, not even its successor. */
+export const PrivateBlock = struct(4_352, {
+  /** The list of its end of the slot pool. */
+  freeSlots: 'u32',
+  /** Of a run of turns: how many may follow, messages handled, and the limit for those. */
+  turns: 'u32',
+  handled: 'u32',
+  budget: 'u32',
+  /** The actor that has left the run queue and has its turn next. */
+  ready: 'u32',
+  /** All bits in a turn whose tells may make series, else none. */
+  seriesMask: 'u32',
+  /** The actor whose slot the next tell may join, or 0, and that slot (SERIES-1). */
+  seriesLow: 'u32',
+  seriesSlot: 'u32',
+  frontHead: 'u32',
+  frontTail: 'u32',
+  /** FRONT_ENTRIES while routines may use the front, else 0. */
+  frontLimit: 'u32',
+  /** What was read ahead, kept so that no compiler drops the loads. */
+  fetched: 'u32',
+  stamp: ['u32', 8],
+  /** A ring of the last slots that went to other threads, and of their actors. */
+  jumpSlots: ['u32', JUMP],
+  jumpActors: ['u32', JUMP],
+  jumpOldest: 'u32',
+  front: ['u32', FRONT_ENTRIES],
+  reserved: ['u8', 108],
+});

@@ -340,7 +340,8 @@ struct ThreadLetters {
   std::int32_t workerLost;
   std::int32_t notDelivered;
   std::int32_t unknown;
-  std::uint8_t reserved[36];
+  std::int32_t begunPosition;
+  std::uint8_t reserved[32];
 };
 static_assert(sizeof(ThreadLetters) == 64);
 static_assert(offsetof(ThreadLetters, begun) == 0);
@@ -350,7 +351,8 @@ static_assert(offsetof(ThreadLetters, inHand) == 12);
 static_assert(offsetof(ThreadLetters, workerLost) == 16);
 static_assert(offsetof(ThreadLetters, notDelivered) == 20);
 static_assert(offsetof(ThreadLetters, unknown) == 24);
-static_assert(offsetof(ThreadLetters, reserved) == 28);
+static_assert(offsetof(ThreadLetters, begunPosition) == 28);
+static_assert(offsetof(ThreadLetters, reserved) == 32);
 
 struct TimerRecord {
   std::int32_t state;

@@ -32,10 +32,11 @@ test('LETTER-3: with a full heap a letter comes without its payload', async () =
   expect(systemStats(system.main).deadLetters.waiting).toBe(1);
 });
 
-test('LETTER-3: one that finds no slot is counted, and no fault of the other node', async () => {
+test('LETTER-3, EXCHANGE-3: one without a slot is counted, and closes no connection', async () => {
   const { link, system } = await afterWriting();
   for (let n = 0; n < 300; n++) link.receive(FrameKind.bounce, link.last(FrameKind.tell));
   await system.settle();
   expect(letters.length).toBeLessThan(300);
+  expect(system.events).toContainEqual(expect.objectContaining({ kind: 'nodeRefused' }));
   expect([systemStats(system.main).deadLetters.waiting, link.refused]).toEqual([300, []]);
 });

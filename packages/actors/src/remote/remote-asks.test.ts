@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { ActorRef } from '../contract/ref.js';
 import { textOf } from '../errors.js';
-import { far, fillHeap, near, standIn, Total } from '../fixtures/near-node.js';
+import { far, near, standIn, Total } from '../fixtures/near-node.js';
 import { systemStats } from '../inspect.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { FrameKind } from './frame.js';
@@ -70,16 +70,4 @@ test('ASKED-3: an ask at the end of a long turn has all its time', async () => {
   void system.on(0, total).ask.get({ timeoutMs: 200 }).catch(textOf);
   await system.settle();
   expect(link.last(FrameKind.ask)).toMatchObject({ fromLow: 200 });
-});
-
-test('EXCHANGE-3: want of room here closes no connection', async () => {
-  const node = near();
-  const { link, system } = node;
-  (await standIn(node, 7)).tell.note('x'.repeat(10_000));
-  await system.settle();
-  fillHeap(system);
-  link.receive(FrameKind.bounce, link.last(FrameKind.tell));
-  await system.settle();
-  expect(system.events).toContainEqual(expect.objectContaining({ kind: 'nodeRefused' }));
-  expect(link.refused).toEqual([]);
 });

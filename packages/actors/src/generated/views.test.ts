@@ -6,6 +6,7 @@ import { f64, ref, reply, u32, u8 } from '../kinds.js';
 import type { Program } from '../program.js';
 import { steppedSystem } from '../testing/index.js';
 import type { SteppedSystem } from '../testing/index.js';
+import { viewClass } from './views.js';
 
 /** A view as a handler saw it, of state or message. */
 interface Kept {
@@ -189,4 +190,11 @@ test('without checks a view shows what is there, and its code does not look', as
   await system.settle();
   expect(kept[0]?.n).toBe(1);
   expect(outcome(() => kept[1]?.n)).toBe(7);
+});
+
+test('a field of one byte is read and written beyond 2 GiB', () => {
+  const { main } = steppedSystem({ behaviours: [], workers: 1, heapMiB: 2_048 });
+  const View = viewClass(main, { fields: [{ name: 'small', kind: 'u8', offset: 1 }], bytes: 4 });
+  const view = Object.assign(new View(), { at: 2 ** 29, small: 7 });
+  expect([view.small, main.bytes[2 ** 31 + 1]]).toEqual([7, 7]);
 });

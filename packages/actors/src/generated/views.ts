@@ -40,7 +40,7 @@ const READ: Readonly<Record<PlacedField['kind'], (at: string, offset: number) =>
   u32: (at, offset) => `words[${at} + ${offset / 4}] >>> 0`,
   f32: (at, offset) => `floats[${at} + ${offset / 4}]`,
   f64: (at, offset) => `doubles[(${at} >> 1) + ${offset / 8}]`,
-  u8: (at, offset) => `bytes[(${at} << 2) + ${offset}]`,
+  u8: (at, offset) => `bytes[${at} * 4 + ${offset}]`,
   ref: (at, offset) => `refIn(${at} + ${offset / 4})`,
   gpuRef: (at, offset) => `readGpuRef(scope, ${at} + ${offset / 4})`,
 };
@@ -53,7 +53,7 @@ export const WRITE: Readonly<
   u32: (at, offset, from) => `words[${at} + ${offset / 4}] = ${from};`,
   f32: (at, offset, from) => `floats[${at} + ${offset / 4}] = ${from};`,
   f64: (at, offset, from) => `doubles[(${at} >> 1) + ${offset / 8}] = ${from};`,
-  u8: (at, offset, from) => `bytes[(${at} << 2) + ${offset}] = ${from};`,
+  u8: (at, offset, from) => `bytes[${at} * 4 + ${offset}] = ${from};`,
   ref: (at, offset, from) =>
     `words[${at} + ${offset / 4}] = ${from}.low; words[${at} + ${offset / 4 + 1}] = ${from}.high;`,
   gpuRef: (at, offset, from) => `writeGpuRef(scope, ${at} + ${offset / 4}, ${from});`,

@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest';
+import { actor } from './behaviour.js';
 import { countDeadLetters } from './dead-letters.js';
+import { DyingWorker, NEAR } from './fixtures/dying-worker.js';
 import {
   AWAITS, BEHAVIOURS, Careful, next, seen, Sender, STOPS, Taker, takes, THROWS, upTo, usage, YIELDS,
 } from './fixtures/series.js';
 import type { Task } from './fixtures/series.js';
+import { u32 } from './kinds.js';
 import { MessageSlot } from './layouts.js';
 import { steppedSystem } from './testing/index.js';
 
@@ -76,4 +79,49 @@ test.each([
 test('SERIES-3: who takes letters back gets each', async () => {
   await sent(takes([STOPS, 1, 2]), Careful).system.settle();
   expect(seen).toEqual([STOPS, { n: 1 }, { n: 2 }]);
+});
+
+test.each([
+  [THROWS, 1], [STOPS, 0],
+])('ACTORS-W4: a death in terminate (%d) costs no message of a series', async (end, inHand) => {
+  const Fatal = actor(import.meta.url, 'Fatal', {
+    init: () => 0,
+    messages: { take: { n: u32 }, begin: {} },
+    receive: {
+      begin: (self) => {
+        for (const n of [1, end, 2, 3]) self.ref.tell.take({ n });
+      },
+      take: (self, { n }) => {
+        if (n === THROWS) throw new Error('it fails');
+        if (n === STOPS) self.stop();
+        else seen.push(n);
+      },
+    },
+    terminate: (): void => stage.die(),
+  });
+  const stage: DyingWorker = new DyingWorker([Fatal], []);
+  const to = stage.spawnOf(Fatal, NEAR, undefined);
+  seen.length = 0;
+  to.tell.begin();
+  await stage.settle();
+  expect([stage.deaths, seen, usage(stage.memory, to)]).toEqual([1, [1, 2, 3], [0, 0]]);
+  expect(countDeadLetters(stage.memory)).toMatchObject({ inHand });
+});
+
+test('SERIES-2: a message that waits for an import keeps its place and its credit', async () => {
+  const system = steppedSystem({ behaviours: [Sender] });
+  const [sender, relay] = [system.spawn(0, Sender), system.spawn(0, Sender)];
+  const known = sender as never; // no task tells it anything
+  const named = [known, system.spawn(1, Taker), known];
+  seen.length = 0;
+  next.task = () => {
+    next.task = ({ id }) => void seen.push(id.index);
+    for (const to of named) system.on(0, relay).tell.run({ to });
+  };
+  sender.tell.run({ to: known });
+  system.step(0);
+  expect(usage(system.memory, relay)).toEqual([1, 2]);
+  await expect.poll(() => system.settle().then(() => seen), { timeout: 30_000 })
+    .toEqual(named.map(({ id }) => id.index));
+  expect(usage(system.memory, relay)).toEqual([0, 0]);
 });

@@ -9,12 +9,13 @@ const { turnSequence, turnActor, inHand, inNative } = ThreadBlock.word;
 
 /**
  * Runs it as a turn of the actor without a message, so that the watchdog and a successor know whose
- * it was. Within a turn it belongs to that.
+ * it was. Within a turn it belongs to that, whose message has ended: of a series, a successor would
+ * else refuse the next (SERIES-2).
  */
 export function asTurn<T>({ words, mail }: ActorThread, index: number, run: () => T): T {
   const at = mail.threadBlock;
-  if ((words[at + turnSequence] & 1) !== 0) return run();
   words[at + inHand] = 0;
+  if ((words[at + turnSequence] & 1) !== 0) return run();
   words[at + turnActor] = index;
   words[at + turnSequence] += 1;
   try {

@@ -146,10 +146,12 @@ export class Notices {
   }
 
   /**
-   * Owner only, with an empty ready stack: clears the mark of a thread that died before it pushed.
+   * Owner only: clears the mark of a thread that died, unless the actor is in the ready stack.
    * The caller then looks at the actor.
    */
   clearDropped(index: number, dead: number): void {
+    const top = this.atomics.load(this.threads + this.thread * THREAD_WORDS + READY_STACK);
+    for (let ready = top; ready !== 0; ready = this.nextReady(ready)) if (ready === index) return;
     const word = this.blocks + index * BLOCK_WORDS + READY;
     this.atomics.compareExchange(word, STACKED + dead, 0);
   }

@@ -80,7 +80,7 @@ export type SystemEvent =
       readonly cpu: number;
       readonly text: string;
     }
-  /** A dead worker was sending to an actor whose owner was not found yet. The search goes on. */
+  /** What a dead worker was sending to an actor could not be settled yet. It is tried again. */
   | { readonly kind: 'mailInDoubt'; readonly worker: number; readonly actor: string }
   /** A thread's tracer threw (TRACING-3). `worker` is undefined for the main thread's. */
   | {

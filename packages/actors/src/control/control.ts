@@ -124,7 +124,7 @@ export class Control implements SupervisedActors {
       onRequest: (request, tell) => void this.#requests.answer(this, request, tell),
       onMainInDoubt: (reply) => parts.post({ kind: 'inDoubt', reply }),
       onOwnInDoubt: (reply) => this.#exchange?.settleInDoubt(reply),
-      onOwnDoubt: (doubt) => this.#exchange?.lookAfter(doubt),
+      onOwnDoubt: (doubt) => this.#exchange?.lookAfter(doubt) ?? true,
       onLost: (worker, text) => this.#lost(worker, text),
     });
     this.#exchange = parts.place && this.#exchangeAt(parts.place);

@@ -72,7 +72,7 @@ function staged() {
     onSuccession: () => undefined,
     onRequest: () => undefined,
     onOwnInDoubt: () => undefined,
-    onOwnDoubt: () => undefined,
+    onOwnDoubt: () => true,
     onMainInDoubt: () => undefined,
     onLost: () => undefined,
   });

@@ -59,8 +59,8 @@ export interface WorkersParts {
   readonly onMainInDoubt: (reply: ReplyInDoubt) => void;
   /** A reply to an ask of the control thread is in doubt. */
   readonly onOwnInDoubt: (reply: ReplyInDoubt) => void;
-  /** A dead worker was sending to an actor of the control thread. */
-  readonly onOwnDoubt: (doubt: Doubt) => void;
+  /** A dead worker was sending to an actor of the control thread. False if the doubt stays. */
+  readonly onOwnDoubt: (doubt: Doubt) => boolean;
   /** A worker has died and gets no successor. */
   readonly onLost: (worker: number, text: string) => void;
 }
@@ -284,8 +284,8 @@ export class Workers {
       await Promise.all(workers.map((worker) => this.#ask(worker, undefined)));
       const owner = this.#ownerOf(doubt.actor);
       if (owner === CONTROL_THREAD) {
-        this.#parts.onOwnDoubt(doubt);
-        return;
+        if (this.#parts.onOwnDoubt(doubt)) return;
+        continue;
       }
       if (owner === 0) {
         refuseLost(this.#parts.thread, doubt);

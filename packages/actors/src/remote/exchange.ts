@@ -186,13 +186,14 @@ export class Exchange {
     if (isUnsent(this.#thread, reply)) this.#incoming.answer(reply.slot);
   }
 
-  /** A worker died while it sent to a stand-in (WORKERS-2). */
-  lookAfter(doubt: Doubt): void {
+  /** A worker died while it sent to a stand-in (WORKERS-2). False if the doubt stays. */
+  lookAfter(doubt: Doubt): boolean {
     this.step();
     // An ask that was sent on is in its mailbox no more, and not lost.
     const isSent = this.#outgoing.asks.has(doubt.slot);
-    settleDoubt(this.#thread, isSent ? { ...doubt, slot: 0 } : doubt);
+    const isSettled = settleDoubt(this.#thread, isSent ? { ...doubt, slot: 0 } : doubt);
     this.#look(doubt.actor);
+    return isSettled;
   }
 
   /** @throws what the seat throws if nobody can decide it */

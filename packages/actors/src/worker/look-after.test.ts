@@ -1,6 +1,8 @@
 /** Doubts are settled while the successor and all others run again (WORKERS-2). */
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import { settleDoubt } from '../doubt.js';
+import { usage } from '../fixtures/series.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { steppedSystem } from '../testing/index.js';
@@ -39,4 +41,31 @@ test('ACTORS-O1: an actor in doubt that a living worker hands over is taken once
   mail.notices.leave();
   expect(lookAfter(thread, scheduler, doubt)).toBe(true);
   expect(thread.mail.runQueue.size).toBe(1);
+});
+
+/** An idle actor of worker 0, in doubt after a death of worker 1. */
+function inDoubt() {
+  const stepped = steppedSystem({ behaviours: [Idler] });
+  const [{ thread, scheduler }, { thread: { index: dead } }] = stepped.workers;
+  const to = stepped.spawn(0, Idler);
+  stepped.step(0);
+  return { stepped, thread, scheduler, to, doubt: { dead, lives: 0, actor: to.id.index, slot: 0 } };
+}
+
+test('WORKERS-5: a doubt stays while a living sender keeps the credits from being counted', () => {
+  const { stepped: { main, memory }, thread, scheduler, to, doubt } = inDoubt();
+  thread.words[thread.blockOf(doubt.actor) + ActorBlock.word.remoteDebt] += 1;
+  main.mail.notices.enter(doubt.actor);
+  expect(lookAfter(thread, scheduler, doubt)).toBe(false);
+  main.mail.notices.leave();
+  expect([lookAfter(thread, scheduler, doubt), usage(memory, to)]).toEqual([true, [0, 0]]);
+});
+
+test('NOTICE-2: the mark of a successor that sends during the look is not cleared', () => {
+  const { stepped, thread, to, doubt } = inDoubt();
+  const { notices } = thread.mail;
+  stepped.on(1, to).tell.idle();
+  settleDoubt(thread, doubt);
+  stepped.exit(to, 'shutdown');
+  expect([notices.takeReady(), notices.nextReady(doubt.actor)]).toEqual([doubt.actor, 0]);
 });

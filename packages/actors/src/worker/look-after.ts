@@ -14,7 +14,7 @@ import type { Scheduler } from './scheduler.js';
 const BLOCK_WORDS = ActorBlock.size / 4;
 const { word } = ActorBlock;
 
-/** False if the actor is not this worker's, or not yet. */
+/** False if the actor is not this worker's, or not yet, or if the doubt stays. */
 export function lookAfter(thread: ActorThread, scheduler: Scheduler, doubt: Doubt): boolean {
   const { words, mail } = thread;
   const { actor } = doubt;
@@ -29,7 +29,7 @@ export function lookAfter(thread: ActorThread, scheduler: Scheduler, doubt: Doub
     scheduler.stealing.takeHanded();
     if (Atomics.load(words, block + word.owner) === 0) scheduler.stealing.take(actor);
   } else if (owner !== thread.index) return false;
-  settleDoubt(thread, doubt);
+  const isSettled = settleDoubt(thread, doubt);
   scheduler.lookAt(actor);
-  return true;
+  return isSettled;
 }

@@ -1,8 +1,8 @@
 /** What the owner of an actor mends after the death of a thread that was sending to it. */
 import { ActorBlock, MessageSlot } from './layouts.js';
 import { settleDebts } from './mail-account.js';
-import { STACKED } from './notices.js';
 import type { Doubt } from './protocol.js';
+import { isPushedBy, MARKED, pusherOf } from './ready-mark.js';
 import { restoreRelations } from './relation-survey.js';
 import { refuseRequest } from './reply.js';
 import { isOfSuccessor } from './stamp.js';
@@ -16,22 +16,22 @@ const { next, toLow, toHigh } = MessageSlot.plain;
 
 /**
  * Refuses the message that was under way, if it did not arrive, and counts credits and relations
- * anew. The caller has handled what was announced, and looks at the actor after.
+ * anew. Every thread has handled what was announced (WORKERS-2). The caller looks at the actor
+ * after.
  * @returns false if living senders were under way all the time: the doubt stays (WORKERS-5)
  */
 export function settleDoubt(thread: ActorThread, doubt: Doubt): boolean {
-  const { dead, actor, slot } = doubt;
+  const { dead, lives, actor, slot } = doubt;
   const { words, mail } = thread;
   const block = mail.blocks + actor * BLOCK_WORDS;
   // Not queued: its sender has ended in the midst of it, and may have sent a later one since.
   if (slot !== 0 && isDropped(thread, block, doubt))
     refuseRequest(thread, slot, 'ACTORS_EXITED', 'was not sent to the end', 'workerLost');
-  // The successor's mark looks the same. It has pushed by the time that nobody is under way.
-  const isMarked = Atomics.load(words, block + word.ready) === STACKED + dead;
   for (let tries = 1; !settleDebts(thread, actor, block); tries++)
     if (tries === SETTLE_TRIES) return false;
-  if (isMarked) mail.notices.clearDropped(actor, dead);
-  if (Atomics.load(words, block + word.ready) === 1) mail.notices.forward(actor);
+  const mark = Atomics.load(words, block + word.ready);
+  if (mark === MARKED || isPushedBy(mark, pusherOf(dead, lives - 1)))
+    mail.notices.recover(actor, mark);
   const id = { low: words[block + word.idLow], high: words[block + word.idHigh] };
   restoreRelations(thread.relations.telling, actor, id);
   thread.relations.remind(actor, id);

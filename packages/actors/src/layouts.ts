@@ -112,7 +112,7 @@ export const ActorBlock = struct(128, {
   /** Mail of other threads; STACK_CLOSED while the block is free after an actor. */
   remoteStack: 'i32',
   remoteDebt: 'i32',
-  /** 0, 1 = marked ready, 2 + t = thread t put it into the owner's ready stack. */
+  /** ready-mark.ts. */
   ready: 'i32',
   readyNext: 'i32',
   /** Generation's low 24 bits × 256 + bits for the owner. */

@@ -395,9 +395,9 @@ describe('mail between threads', { timeout: 60_000 }, () => {
       check({ words, notes }) {
         const sent = notes[0].join();
         const [, first, later] = notes.map((values) => [...values]);
-        const second = workerOver(words, OTHER, (value) => { later.push(value); });
-        second.scheduler.step(100);
+        // The first owner may have to forward it (ACTORS-O3).
         workerOver(words, OWNER, (value) => { first.push(value); }).scheduler.step(100);
+        workerOver(words, OTHER, (value) => { later.push(value); }).scheduler.step(100);
         ends.add(`${words[SPAWNED]} ${first.join()} ${sent}`);
         expect(later.join()).toBe(sent);
         expect(first.every((value) => value === 101)).toBe(true);
@@ -521,7 +521,7 @@ describe('mail between threads', { timeout: 60_000 }, () => {
       sender(OTHER, 0),
       (words, { note }) => {
         const { mail, scheduler } = workerOver(words, OWNER, note);
-        mail.notices.clearReady = () => undefined;
+        mail.notices.receive = () => true;
         for (let step = 0; step < 2; step++) {
           scheduler.step(100);
           Atomics.store(words, BLOCK + word.ready, 0);

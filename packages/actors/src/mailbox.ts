@@ -108,7 +108,6 @@ export class Mailboxes {
     this.node = memory.node;
     this.slots = memory.slots.thread(thread, own.subarray(PrivateBlock.plain.freeSlots));
     this.runQueue = runQueue ?? new RunQueue(memory.isWorker(thread) ? memory.blockCount : 2, own);
-    this.notices = new Notices(memory, thread);
     this.blocks = sections.actors.word;
     this.blockCount = sections.actors.count;
     this.slotBase = sections.slots.word;
@@ -124,6 +123,7 @@ export class Mailboxes {
     this.describe = describe;
     this.jumps = new JumpPointers(own);
     const lives = this.words[this.threadBlock + ThreadBlock.word.lives];
+    this.notices = new Notices(memory, thread, lives);
     this.stamp = new Stamp({ words: this.words, own, node: memory.node, thread, lives });
     this.posts = compilePosts(this);
   }

@@ -5,12 +5,13 @@
  * NOTICE-1: who pushes mail then marks the actor ready; the owner clears the mark, then looks. So
  *   nothing stays behind unseen.
  * NOTICE-2: an actor is in at most one ready stack: the push is won by one compare-and-swap of
- *   its mark.
+ *   its mark, which names the pusher and the stack (ready-mark.ts). The thread of that stack clears
+ *   it, also if the actor has moved. Others do only if they know that it is in none (`recover`).
  * NOTICE-3: a signal carries the generation, so it never reaches another actor of the same index.
  * SENDING-1: from before it takes a credit of another thread's actor until that actor is in its
  *   owner's ready stack, and so for signals, replies and hand-overs, a thread says in its block
- *   what is under way to whom. After its death only that is in doubt (ACTORS-W1), and the mark of
- *   NOTICE-2 tells whether the push was done: it names the pusher, and only the owner clears it.
+ *   what is under way to whom. After its death only that is in doubt (ACTORS-W1). If its mark is
+ *   still there when every thread has handled its stack, the push was not done.
  * NOTICE-4: who goes to sleep stores `sleeping`, then looks at its stacks; who pushes looks at
  *   `sleeping` after.
  */
@@ -20,6 +21,7 @@ import { generationOfId, indexOfId } from './actor-id.js';
 import { ActorBlock, SystemBlock, ThreadBlock } from './layouts.js';
 import type { SystemMemory } from './memory.js';
 import { CONTROL_THREAD, MAIN_THREAD, Report } from './phases.js';
+import { MARKED, pusherOf } from './ready-mark.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
 const OWNER = ActorBlock.word.owner;
@@ -29,9 +31,6 @@ const SIGNALS = ActorBlock.word.signals;
 const THREAD_WORDS = ThreadBlock.size / 4;
 const READY_STACK = ThreadBlock.word.readyStack;
 const SLEEPING = ThreadBlock.word.sleeping;
-const MARKED = 1;
-/** Of an actor that thread t put into its owner's stack: 2 + t. */
-export const STACKED = 2;
 const SIGNAL_BITS = 8;
 const SIGNAL_BITS_MASK = (1 << SIGNAL_BITS) - 1;
 const SIGNAL_GENERATION_MASK = (1 << 24) - 1;
@@ -41,6 +40,8 @@ export class Notices {
   readonly words: Int32Array;
   readonly atomics: WordAtomics;
   readonly blocks: number;
+  /** This thread in marks. */
+  readonly pusher: number;
   private readonly thread: number;
   private readonly threads: number;
   private readonly threadCount: number;
@@ -53,12 +54,14 @@ export class Notices {
   /** Threads to wake later (`wakeOnce`). */
   private held: Set<number> | undefined;
 
-  constructor(memory: SystemMemory, thread: number) {
+  /** @param lives threads that had this index before */
+  constructor(memory: SystemMemory, thread: number, lives: number) {
     const { sections } = memory.region.plan;
     this.words = memory.region.words;
     this.atomics = atomicsOf(this.words);
     this.blocks = sections.actors.word;
     this.thread = thread;
+    this.pusher = pusherOf(thread, lives);
     this.threads = sections.threads.word;
     this.threadCount = sections.threads.count;
     this.system = sections.system.word;
@@ -93,18 +96,9 @@ export class Notices {
   /** Tells the owner that an actor has mail in its stack, or signals. */
   makeReady(index: number): void {
     const block = this.blocks + index * BLOCK_WORDS;
-    const mine = STACKED + this.thread;
-    if (this.atomics.compareExchange(block + READY, 0, mine) !== 0) return;
     const owner = this.ownerOf(block);
-    if (owner !== 0) this.stack(owner, index);
-    else this.keepMarked(index);
-  }
-
-  /** Ends `makeReady` for an actor that was nobody's: who has it now is looked for once more. */
-  keepMarked(index: number): void {
-    const word = this.blocks + index * BLOCK_WORDS + READY;
-    this.atomics.compareExchange(word, STACKED + this.thread, MARKED);
-    this.forward(index);
+    if (owner !== 0) this.push(index, 0, owner);
+    else if (this.atomics.compareExchange(block + READY, 0, MARKED) === 0) this.forward(index);
   }
 
   /**
@@ -112,12 +106,8 @@ export class Notices {
    * somebody spawns it, who forwards it then.
    */
   forward(index: number): void {
-    const block = this.blocks + index * BLOCK_WORDS;
-    const owner = this.ownerOf(block);
-    if (owner === 0) return;
-    const mine = STACKED + this.thread;
-    if (this.atomics.compareExchange(block + READY, MARKED, mine) === MARKED)
-      this.stack(owner, index);
+    const owner = this.ownerOf(this.blocks + index * BLOCK_WORDS);
+    if (owner !== 0) this.push(index, MARKED, owner);
   }
 
   /**
@@ -128,8 +118,10 @@ export class Notices {
     return this.atomics.load(block + OWNER) || this.atomics.load(block + HEIR);
   }
 
-  /** Pushes an actor that this thread has marked as stacked. */
-  private stack(owner: number, index: number): void {
+  /** Marks an actor and pushes it, if its word `ready` is as `expected`. */
+  private push(index: number, expected: number, owner: number): void {
+    const word = this.blocks + index * BLOCK_WORDS + READY;
+    if (this.atomics.compareExchange(word, expected, this.pusher + owner) !== expected) return;
     this.readyStacks.push(this.threads + owner * THREAD_WORDS + READY_STACK, index);
     this.wake(owner);
   }
@@ -145,23 +137,36 @@ export class Notices {
     this.forward(index);
   }
 
-  /**
-   * Owner only: clears the mark of a thread that died, unless the actor is in the ready stack.
-   * The caller then looks at the actor.
-   */
-  clearDropped(index: number, dead: number): void {
+  /** Pushes an actor anew that a death has left in no stack, if it still has that mark. */
+  recover(index: number, mark: number): void {
+    this.enter(index);
+    this.atomics.compareExchange(this.blocks + index * BLOCK_WORDS + READY, mark, MARKED);
+    this.forward(index);
+    this.leave();
+  }
+
+  /** The actors in this thread's ready stack, which stay there. */
+  *stacked(): Iterable<number> {
     const top = this.atomics.load(this.threads + this.thread * THREAD_WORDS + READY_STACK);
-    for (let ready = top; ready !== 0; ready = this.nextReady(ready)) if (ready === index) return;
-    const word = this.blocks + index * BLOCK_WORDS + READY;
-    this.atomics.compareExchange(word, STACKED + dead, 0);
+    for (let index = top; index !== 0; index = this.nextReady(index)) yield index;
   }
 
   /**
-   * Owner only: clears the mark of an actor that came out of the ready stack; the caller then looks
-   * at it.
+   * Clears the mark of an actor that came out of this thread's ready stack. True if the actor is
+   * this thread's, which then looks at it; another's is made ready for that (ACTORS-O3).
    */
-  clearReady(block: number): void {
+  receive(index: number): boolean {
+    const block = this.blocks + index * BLOCK_WORDS;
+    // Plain, as in turns: only this thread ends that it is an owner.
+    if (this.words[block + OWNER] === this.thread) {
+      this.atomics.store(block + READY, 0);
+      return true;
+    }
+    this.enter(index);
     this.atomics.store(block + READY, 0);
+    this.makeReady(index);
+    this.leave();
+    return false;
   }
 
   /**

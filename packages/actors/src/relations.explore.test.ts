@@ -35,7 +35,7 @@ const blockOf = ({ low }: Actor): number =>
 
 function relationsOf(words: Int32Array, { thread }: Actor): Relations {
   const memory = { region: { plan, words } } as SystemMemory;
-  return new Relations({ words, plan, thread }, new Notices(memory, thread));
+  return new Relations({ words, plan, thread }, new Notices(memory, thread, 0));
 }
 
 /** The steps of FinalEnd that relations see. */

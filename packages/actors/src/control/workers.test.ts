@@ -38,13 +38,14 @@ function staged() {
   const looks: (readonly [worker: number, actor: number, slot: number])[] = [];
   const events: SystemEvent[] = [];
   const elusive = new Set<number | undefined>();
+  const silent = new Set<number>();
   const start = ({ data }: ThreadOptions, handler: ThreadHandler): Thread => {
     const { worker } = data as WorkerData;
     const say = (message: FromWorker): void => handler.onMessage(message);
     started.push({ data: data as WorkerData, say, exit: () => handler.onExit(7) });
     const post = (message: unknown): void => {
       const told = message as ToWorker;
-      if (told.kind !== 'look') return;
+      if (told.kind !== 'look' || silent.has(worker)) return;
       if (told.doubt !== undefined) looks.push([worker, told.doubt.actor, told.doubt.slot]);
       const found = !elusive.has(told.doubt?.actor);
       queueMicrotask(() => say({ kind: 'looked', request: told.request, found }));
@@ -85,7 +86,7 @@ function staged() {
     words[block + sendActor] = index;
     words[block + sendSlot] = slot;
   };
-  return { started, looks, events, sends, actors, time, elusive };
+  return { started, looks, events, sends, actors, time, elusive, silent };
 }
 
 test('WORKERS-2: what a dead worker was sending is looked after by and by', async () => {
@@ -102,6 +103,23 @@ test('WORKERS-2: what a dead worker was sending is looked after by and by', asyn
   await new Promise((resolve) => void setImmediate(resolve));
   expect(looks).toEqual([[1, actors[1], 9]]);
   expect(events.map(({ kind }) => kind)).toEqual(['workerLost']);
+});
+
+test('WORKERS-2: not before every worker has handled its stacks, or its successor', async () => {
+  const { started, looks, sends, silent, actors: [own = 0] } = staged();
+  sends(own, 9);
+  started[0]?.exit();
+  sends(0, 0);
+  silent.add(1);
+  started[2]?.say({ kind: 'ready' });
+  await new Promise((resolve) => void setImmediate(resolve));
+  started[1]?.exit();
+  await new Promise((resolve) => void setImmediate(resolve));
+  expect(looks).toEqual([]);
+  silent.clear();
+  started[3]?.say({ kind: 'ready' });
+  await new Promise((resolve) => void setImmediate(resolve));
+  expect(looks).toEqual([[0, own, 9]]);
 });
 
 test('WORKERS-4: so is what a successor was sending that died before it was ready', async () => {

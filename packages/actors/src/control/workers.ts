@@ -281,7 +281,8 @@ export class Workers {
     for (let looks = 0; looks < LOOKS_MAX && !this.#stopping; looks++) {
       await this.#whole();
       const workers = Array.from({ length: this.#count }, (_, worker) => worker);
-      await Promise.all(workers.map((worker) => this.#ask(worker, undefined)));
+      const handled = await Promise.all(workers.map((worker) => this.#ask(worker, undefined)));
+      if (handled.includes(false)) continue;
       const owner = this.#ownerOf(doubt.actor);
       if (owner === CONTROL_THREAD) {
         if (this.#parts.onOwnDoubt(doubt)) return;

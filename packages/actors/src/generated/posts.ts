@@ -11,7 +11,6 @@ import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { JUMP, PrivateBlock } from '../private-block.js';
 import { INLINE_BYTES } from '../limits.js';
 import type { Mailboxes } from '../mailbox.js';
-import { STACKED } from '../notices.js';
 import { appendList, appendStack, refill, schedule } from './lists.js';
 import { actor, blockOf, header, indexIn, own, stamped, takeSlot, threadOf } from './places.js';
 
@@ -57,6 +56,7 @@ const TEXTS_MAX = 64;
 /** The posts of a thread. */
 export function compilePosts(mail: Mailboxes): Posts {
   const parts: unknown[] = [...Object.values(mail), ...Object.values(mail.slots.places)];
+  parts.push(mail.notices.pusher);
   const key = parts.filter((part) => typeof part === 'number').join();
   const text = texts.get(key) ?? textOf(mail);
   if (texts.size === TEXTS_MAX) texts.clear();
@@ -84,7 +84,7 @@ export function finishPost(mail: Mailboxes, low: number, posted: number): boolea
   if (posted > 0) return mail.sendRemote(low, index, block, posted);
   if (posted === Posted.unscheduled) mail.schedule(index, block);
   else {
-    if (posted === Posted.unowned) mail.notices.keepMarked(index);
+    if (posted === Posted.unowned) mail.notices.makeReady(index);
     else mail.notices.wake(Posted.unowned - posted);
     mail.notices.leave();
   }
@@ -165,9 +165,9 @@ function jumpPointer(): string {
 /** Notices.makeReady. */
 function makeReady(mail: Mailboxes): string {
   const { readyStack, sleeping } = ThreadBlock.word;
-  return `if (atomics.compareExchange(block + ${word.ready}, 0, ${STACKED + mail.thread}) === 0) {
-    const owner = atomics.load(block + ${word.owner});
-    if (owner === 0) return ${Posted.unowned};
+  return `const owner = atomics.load(block + ${word.owner});
+  if (owner === 0) return ${Posted.unowned};
+  if (atomics.compareExchange(block + ${word.ready}, 0, owner + ${mail.notices.pusher}) === 0) {
     const thread = ${mail.threads} + owner * ${ThreadBlock.size / 4};
     let expected = -1;
     let seen = words[thread + ${readyStack}];

@@ -154,8 +154,7 @@ export class Exchange {
     const { mail } = this.#thread;
     for (let index = mail.notices.takeReady(); index !== 0;) {
       const next = mail.notices.nextReady(index);
-      mail.notices.clearReady(this.#thread.blockOf(index));
-      this.#look(index);
+      if (mail.notices.receive(index)) this.#look(index);
       index = next;
     }
     return this.#outgoing.step(this.#standIns) && this.#peers.isPacking;

@@ -101,7 +101,7 @@ const receive = (message: ToWorker): void => {
   }
   const { request, doubt } = message;
   scheduler.drainReady();
-  const found = doubt !== undefined && lookAfter(thread, scheduler, doubt);
+  const found = doubt === undefined || lookAfter(thread, scheduler, doubt);
   post({ kind: 'looked', request, found });
 };
 own.onMessage((message) => void begun.then(() => receive(message as ToWorker)));

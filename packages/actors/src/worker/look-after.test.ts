@@ -69,3 +69,15 @@ test('NOTICE-2: the mark of a successor that sends during the look is not cleare
   stepped.exit(to, 'shutdown');
   expect([notices.takeReady(), notices.nextReady(doubt.actor)]).toEqual([doubt.actor, 0]);
 });
+
+test("NOTICE-2: nor is one that a successor has put into the stack of the actor's giver", () => {
+  const { stepped, thread, scheduler, to, doubt } = inDoubt();
+  const [, taker] = stepped.workers;
+  stepped.on(0, to).tell.idle();
+  stepped.on(1, to).tell.idle();
+  scheduler.stealing.hand(thread.mail.runQueue.pop(), taker.thread.index);
+  expect(lookAfter(taker.thread, taker.scheduler, doubt)).toBe(true);
+  stepped.exit(to, 'shutdown');
+  const stacks = [thread, taker.thread].map(({ mail }) => mail.notices.takeReady());
+  expect(stacks).toEqual([doubt.actor, 0]);
+});

@@ -79,31 +79,13 @@ export class Scheduler {
     return this.mail.runQueue.size === 0;
   }
 
-  /** Handles the actors that became ready. @param each is told of each before */
-  drainReady(each?: (index: number) => void): void {
+  /** Handles the actors that became ready. */
+  drainReady(): void {
     for (let index = this.mail.notices.takeReady(); index !== 0;) {
       const next = this.mail.notices.nextReady(index);
-      each?.(index);
-      this.ready(index);
+      if (this.mail.notices.receive(index)) this.lookAt(index);
       index = next;
     }
-  }
-
-  /** Handles an actor that came out of the ready stack. */
-  ready(index: number): void {
-    const words = this.words;
-    const { notices } = this.mail;
-    const block = this.mail.blocks + index * BLOCK_WORDS;
-    // Plain, as in turns: only this thread makes itself an owner, or ends that.
-    if (words[block + OWNER] === this.thread.index) {
-      notices.clearReady(block);
-      this.lookAt(index);
-      return;
-    }
-    notices.enter(index);
-    notices.clearReady(block);
-    notices.makeReady(index);
-    notices.leave();
   }
 
   /** Handles the signals and the mail of an actor of this worker. */

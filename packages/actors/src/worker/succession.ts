@@ -13,13 +13,13 @@
  *   an actor's index without an actor, a relation's record. The reply that it was sending comes
  *   (reply-in-doubt.ts).
  */
-import { indexOfId } from '../actor-id.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { settleDebts } from '../mail-account.js';
 import type { Mailboxes } from '../mailbox.js';
 import { BY_REFERENCE, Phase } from '../phases.js';
 import type { WorkerDeath } from '../protocol.js';
 import { quiescence } from '../quiescence.js';
+import { isPushedTo, MARKED } from '../ready-mark.js';
 import { RelationSurvey } from '../relation-survey.js';
 import { refuseRequest } from '../reply.js';
 import { hasFollowers } from '../series.js';
@@ -53,8 +53,8 @@ export class Succession {
   readonly #death: WorkerDeath;
   readonly #pause: () => Promise<void>;
   readonly #at: number;
-  /** Actors that were in a ready stack, or handed over, before the others were waited for. */
-  readonly #marked = new Set<number>();
+  /** Of the time before the others were waited for: marks of the ready stack, and hand-overs. */
+  readonly #marks = new Map<number, number>();
   readonly #handed = new Set<number>();
   readonly #signalled = new Set<number>();
 
@@ -102,8 +102,7 @@ export class Succession {
     this.#eachOwn((index, block) => this.#goOn(index, block));
     this.#takeHanded();
     for (const index of this.#signalled) this.#scheduler.lookAt(index);
-    this.#scheduler.drainReady((index) => this.#marked.delete(index));
-    for (const index of this.#marked) this.#scheduler.ready(index);
+    this.#restoreReady();
     this.#finish();
   }
 
@@ -119,10 +118,17 @@ export class Succession {
   }
 
   #note(index: number, block: number): void {
-    const owner = Atomics.load(this.#words, block + word.owner);
-    if (owner === this.#thread.index) {
-      if (Atomics.load(this.#words, block + word.ready) > 1) this.#marked.add(index);
-    } else if (this.#isHanded(block)) this.#handed.add(index);
+    const mark = Atomics.load(this.#words, block + word.ready);
+    if (isPushedTo(mark, this.#thread.index)) this.#marks.set(index, mark);
+    if (this.#isHanded(block)) this.#handed.add(index);
+  }
+
+  /** What the dead thread had taken from its ready stack goes to whoever owns it now. */
+  #restoreReady(): void {
+    const { notices } = this.#mail;
+    for (const index of notices.stacked()) this.#marks.delete(index);
+    for (const [index, mark] of this.#marks) notices.recover(index, mark);
+    this.#scheduler.drainReady();
   }
 
   #isHanded(block: number): boolean {
@@ -215,7 +221,6 @@ export class Succession {
     const low = this.#words[this.#at + own.takenLow];
     this.#mail.notices.signal(low, this.#words[this.#at + own.takenHigh], bits);
     this.#mail.notices.handledSignals();
-    this.#marked.add(indexOfId(low));
   }
 
   /** The actor of the turn in which the thread died, or 0. */
@@ -277,7 +282,7 @@ export class Succession {
       lives.starts.start(index, block);
     else this.#mail.reschedule(index, block);
     this.#thread.actorTimers.rearm(index);
-    if (Atomics.load(words, block + word.ready) === 1) this.#mail.notices.forward(index);
+    if (Atomics.load(words, block + word.ready) === MARKED) this.#mail.notices.forward(index);
   }
 
   #takeHanded(): void {

@@ -16,10 +16,10 @@ import type { ExportName } from './contract/scheduling.js';
 import { ActorsError } from './errors.js';
 import { BehaviourEntry, SystemBlock } from './layouts.js';
 import { MAX_BEHAVIOURS } from './limits.js';
+import { decodeUtf8 } from './utf8.js';
 
 const ENTRY_WORDS = BehaviourEntry.size / 4;
 const TEXT_BYTES = BehaviourEntry.size - BehaviourEntry.offset.text;
-
 /** One thread's view of the directory. */
 export class BehaviourDirectory {
   private readonly region: Region<'system' | 'behaviours'>;
@@ -30,6 +30,8 @@ export class BehaviourDirectory {
   private last: AnyBehaviour | undefined;
   private lastIndex = 0;
   private seen = 0;
+  /** By index, of the entries that were read (DIRECTORY-1). */
+  private readonly names = new Map<number, ExportName>();
 
   constructor(region: Region<'system' | 'behaviours'>) {
     this.region = region;
@@ -99,6 +101,8 @@ export class BehaviourDirectory {
 
   /** What a published index names. */
   at(index: number): ExportName {
+    const known = this.names.get(index);
+    if (known !== undefined) return known;
     const { words, plan, bytes } = this.region;
     const entry = plan.sections.behaviours.word + index * ENTRY_WORDS;
     if (Atomics.load(words, entry + BehaviourEntry.word.published) !== 1)
@@ -107,12 +111,12 @@ export class BehaviourDirectory {
       entry * 4 + BehaviourEntry.offset.text + words[entry + BehaviourEntry.plain.shapeBytes];
     const middle = text + words[entry + BehaviourEntry.plain.urlBytes];
     const end = middle + words[entry + BehaviourEntry.plain.nameBytes];
-    // A TextDecoder takes no shared bytes, so slice copies them.
-    const decoder = new TextDecoder();
-    return {
-      module: decoder.decode(bytes.slice(text, middle)),
-      name: decoder.decode(bytes.slice(middle, end)),
-    };
+    const name = Object.freeze({
+      module: decodeUtf8(bytes.slice(text, middle)),
+      name: decodeUtf8(bytes.slice(middle, end)),
+    });
+    this.names.set(index, name);
+    return name;
   }
 
   /** The shape of a published index; undefined if there was no room for it. */

@@ -1,6 +1,7 @@
 /** A name as the shared table compares it: its hash, its length and its bytes in whole words. */
 import { ActorsError } from './errors.js';
 import { NAME_BYTES_MAX } from './limits.js';
+import { decodeUtf8 } from './utf8.js';
 
 /** Words that hold a name's bytes. */
 export const NAME_WORDS: number = NAME_BYTES_MAX / 4;
@@ -40,5 +41,5 @@ export function nameKey(name: string): NameKey {
 
 /** The name of words and a length. */
 export function nameOf(words: Int32Array, bytes: number): string {
-  return new TextDecoder().decode(new Uint8Array(words.buffer, words.byteOffset, bytes));
+  return decodeUtf8(new Uint8Array(words.buffer, words.byteOffset, bytes));
 }

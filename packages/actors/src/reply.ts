@@ -27,6 +27,7 @@ import { isLetter, returnLetter } from './returned-letters.js';
 import { isOfSuccessor } from './stamp.js';
 import type { ActorThread } from './thread.js';
 import { UnknownBehaviours } from './unknown-behaviours.js';
+import { decodeUtf8 } from './utf8.js';
 import { IN_BLOCK, nameBlock, payloadIn } from './value-message.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
@@ -300,7 +301,7 @@ function rejectAsk(thread: ActorThread, slot: number, ticket: number): void {
   const payload = thread.payloadWord(slot);
   const code = FAILURES[thread.words[payload]] ?? 'ACTORS_EXITED';
   const length = thread.words[payload - INLINE_WORD + PAYLOAD_BYTES];
-  const text = new TextDecoder().decode(
+  const text = decodeUtf8(
     thread.bytes.slice(payload * 4 + 4, payload * 4 + 4 + length),
   );
   thread.asks.reject(ticket, (subject) => new ActorsError(code, `${subject} ${text}`));

@@ -26,6 +26,7 @@ import { nextId, placeActor } from '../spawn.js';
 import type { IdWords } from '../spawn.js';
 import { ActorThread } from '../thread.js';
 import { TurnTimes } from '../turn-times.js';
+import { decodeUtf8 } from '../utf8.js';
 import { workerThread } from '../worker-threads.js';
 import type { ActorNode } from './actor-node.js';
 import { runLoop } from './loop.js';
@@ -331,7 +332,7 @@ export class Control implements SupervisedActors {
     const detail = Atomics.exchange(words, block + word.exitDetail, 0);
     const reason = reasonOf(Atomics.load(words, block + word.exitReason)) ?? 'crashed';
     if (detail === 0) return { reason, text: '' };
-    const text = new TextDecoder().decode(heap.load(detail, heap.sizeBytes(detail)));
+    const text = decodeUtf8(heap.load(detail, heap.sizeBytes(detail)));
     heap.free(detail);
     return { reason, text };
   }

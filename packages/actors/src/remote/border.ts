@@ -19,6 +19,7 @@ import { textOf } from '../errors.js';
 import { HOLDS_REFS } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
+import { decodeUtf8 } from '../utf8.js';
 import { valueCodec } from '../value-codec.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
@@ -170,7 +171,7 @@ export class Border {
 
   /** Hears of a behaviour; what is wrong with it, if something is (BORDER-2). */
   learn(peer: Peer, { number, payload, rest }: Frame): string | undefined {
-    const [path = '', name = ''] = new TextDecoder().decode(payload).split('\n');
+    const [path = '', name = ''] = decodeUtf8(payload).split('\n');
     const shape = unpackShape(rest);
     const { directory } = this.#parts.thread;
     peer.behaviours.set(number, undefined);

@@ -13,6 +13,7 @@ import type { ActorRefObject } from '../ref-object.js';
 import { placeActor } from '../spawn.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
+import { decodeUtf8 } from '../utf8.js';
 import type { Placement } from '../worker-threads.js';
 import type { Border, Carried } from './border.js';
 import { FrameKind } from './frame.js';
@@ -144,7 +145,7 @@ export class Requests {
 
   #find({ kind, payload }: Frame, behaviour: number): IdWords | undefined {
     const { thread, open } = this.#parts;
-    const text = new TextDecoder().decode(payload);
+    const text = decodeUtf8(payload);
     if (kind === FrameKind.open) return open(text, behaviour);
     const ref = thread.names.whereis(text);
     if (ref === undefined) return undefined;

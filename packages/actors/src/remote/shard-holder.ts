@@ -15,6 +15,7 @@ import { Phase, Signal } from '../phases.js';
 import { placeActor } from '../spawn.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
+import { decodeUtf8 } from '../utf8.js';
 import type { Placement } from '../worker-threads.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
@@ -88,7 +89,7 @@ export class ShardHolder {
 
   /** A node hosts a type, or no more. */
   hosted(peer: Peer, { detail, payload }: Frame): void {
-    const name = new TextDecoder().decode(payload);
+    const name = decodeUtf8(payload);
     const hosts = this.#hosts.get(name) ?? new Set();
     this.#hosts.set(name, hosts);
     if (detail === 1) hosts.add(peer);
@@ -147,7 +148,7 @@ export class ShardHolder {
 
   /** A node sends no more to the actors of a shard. */
   closed(peer: Peer, { number, detail, payload }: Frame): void {
-    const shard = this.#types.get(new TextDecoder().decode(payload))?.shards[detail];
+    const shard = this.#types.get(decodeUtf8(payload))?.shards[detail];
     if (shard?.lease?.epoch === number) shard.senders.delete(peer);
   }
 

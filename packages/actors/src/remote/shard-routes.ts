@@ -12,6 +12,7 @@
 import { indexOfId } from '../actor-id.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
+import { decodeUtf8 } from '../utf8.js';
 import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
@@ -105,7 +106,7 @@ export class ShardRoutes {
 
   /** A node holds a shard. */
   held(peer: Peer, { number, detail, payload }: Frame): void {
-    const route = this.#routeOf(new TextDecoder().decode(payload), detail);
+    const route = this.#routeOf(decodeUtf8(payload), detail);
     if (route === undefined || number <= (route.holder?.epoch ?? 0)) return;
     const isMoved = route.holder?.isOpen === false;
     const exit = missing(isMoved ? 'shutdown' : 'nodeLost', 'it has moved');
@@ -120,7 +121,7 @@ export class ShardRoutes {
 
   /** A holder gives a shard up: mail for it waits here from now on, which it is told. */
   closing(peer: Peer, { number, detail, payload }: Frame): void {
-    const route = this.#types.get(new TextDecoder().decode(payload))?.[detail];
+    const route = this.#types.get(decodeUtf8(payload))?.[detail];
     if (route?.holder?.epoch === number) {
       route.holder.isOpen = false;
       for (const { standIns } of route.targets.values())
@@ -157,7 +158,7 @@ export class ShardRoutes {
   import(peer: Peer, { low, high, number, payload }: Frame): void {
     const behaviour = peer.behaviours.get(number);
     if (behaviour === undefined) return;
-    const [type, key] = keyOf(new TextDecoder().decode(payload));
+    const [type, key] = keyOf(decodeUtf8(payload));
     const known = this.#routeOf(type, shardOf(key))?.targets.get(key)?.standIns.values().next();
     const standIn = known?.value ?? this.#parts.standIns.reserve(peer, behaviour);
     if (known?.value === undefined) this.#adopt(standIn, type, key);

@@ -1,6 +1,7 @@
 /** What is told of an actor elsewhere that exited, or that there never was. */
 import type { ExitReason } from '../contract/behaviour.js';
 import { reasonOf } from '../phases.js';
+import { decodeUtf8 } from '../utf8.js';
 import type { Frame } from './frame.js';
 
 /** An exit as its node told it. */
@@ -19,5 +20,5 @@ export function missing(reason: ExitReason, text: string): ToldExit {
 /** The exit in a frame. */
 export function exitOf({ number, detail, payload }: Frame): ToldExit {
   const reason: ExitReason = reasonOf(detail) ?? 'noActor';
-  return { reason, incarnation: number, text: new TextDecoder().decode(payload) };
+  return { reason, incarnation: number, text: decodeUtf8(payload) };
 }

@@ -10,6 +10,7 @@
  */
 import type { ActorThread } from '../thread.js';
 import type { IdWords } from '../spawn.js';
+import { decodeUtf8 } from '../utf8.js';
 import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
@@ -156,7 +157,7 @@ export class Whereabouts {
 
   /** A node seeks the actor of a name. */
   sought(peer: Peer, { detail, payload }: Frame): void {
-    const name = new TextDecoder().decode(payload);
+    const name = decodeUtf8(payload);
     const own = this.#own.get(name);
     if (detail === FOLLOWS) {
       const followers = this.#followers.get(name) ?? new Set<Peer>();
@@ -167,7 +168,7 @@ export class Whereabouts {
 
   /** A node has the actor of a name, or has it no more. */
   told(peer: Peer, { low, high, number, detail, fromLow, payload }: Frame): void {
-    const name = new TextDecoder().decode(payload);
+    const name = decodeUtf8(payload);
     const isFree = low === 0;
     if (!isFree) {
       const found = this.#asked.get(name);

@@ -92,11 +92,6 @@ type SectionName =
 /** What eight full mailboxes hold: 256 KiB of headers and short payloads, which a cache keeps. */
 const KEPT_CHUNKS_MAX = 32;
 const KEPT_SHARE = 8;
-/**
- * The last word of the line in which a slot's payload begins: no payload but an inline one reaches
- * it.
- */
-const PAYLOAD_TOUCHED = MessageSlot.offset.inline / 4 + 15;
 
 /** Blocks in so many bytes have one word for their shares; a word each would not fit 4 GiB. */
 export const SHAREABLE_BYTES_MIN = 256;
@@ -175,7 +170,7 @@ export class SystemMemory {
       linkWord: MessageSlot.word.next,
       control: sections.slotControl.word,
       keep: keptChunks(sizes.slots, sections.threads.count),
-      written: [PAYLOAD_TOUCHED],
+      rosterWord: MessageSlot.offset.inline / 4,
     });
     this.blocks = createBlockHeap(words, {
       segments: sizes.heapMiB,

@@ -2,9 +2,10 @@
  * Chunks of free slots on their way between threads: the shared steps of a slot pool, whose rules
  * slot-pool.ts states.
  *
- * SLOT-POOL-6: who takes a chunk writes to its slots and reads none: the links of queued slots are
- * in a table as well. So the cache lines of 64 slots come from the other thread at the same time;
- * by links inside the slots they came one after the other, for reading, and once more for writing.
+ * SLOT-POOL-6: who takes a chunk follows no link inside its slots, whose cache lines would come
+ * from the other thread one after the other. The links of a queued chunk are in a table as well; or
+ * in a row in its first slot, the roster, where the layout has one: the table's lines are shared
+ * with other chunks as soon as slots have mixed.
  */
 import { INDEX_NONE } from './index-queue.js';
 import type { IndexQueue } from './index-queue.js';
@@ -21,8 +22,8 @@ export interface PoolMemory {
   readonly count: number;
   readonly keep: number;
   readonly link: number;
-  /** As `link`, of the words that are zeroed with it. */
-  readonly written: readonly number[];
+  /** As `link`, of the first word of a roster; 0 if slots have none. */
+  readonly roster: number;
   readonly stride: number;
   /** Word that counts the slots ever used: 1 … used. */
   readonly used: number;
@@ -41,17 +42,23 @@ export function queuedMark({ words, epoch }: PoolMemory): number {
   return QUEUED * (1 + 2 * (Atomics.load(words, epoch) & (EPOCHS - 1)));
 }
 
+/** Where the link of a queued `slot` is, which has this position in the chunk of `first`. */
+function queuedLink(memory: PoolMemory, first: number, position: number, slot: number): number {
+  const { roster, stride, queuedLinks } = memory;
+  return roster === 0 ? queuedLinks + slot : roster + first * stride + position;
+}
+
 /** Takes a chunk out of the queue and makes its slots this holder's; 0 if none is queued. */
 export function takeChunk(memory: PoolMemory, holder: number): number {
-  const { words, chunks, link, stride, written, queuedLinks, holders } = memory;
+  const { words, chunks, link, stride, roster, holders } = memory;
   const first = chunks.take();
   if (first === INDEX_NONE) return 0;
-  const list = first | ((words[queuedLinks + first] & ~SLOT_MASK) + ONE);
-  for (let rest = list; rest !== 0;) {
+  const list = first | ((words[queuedLink(memory, first, 0, first)] & ~SLOT_MASK) + ONE);
+  for (let rest = list, position = 0; rest !== 0; position++) {
     const slot = rest & SLOT_MASK;
-    rest = words[queuedLinks + slot];
+    rest = words[queuedLink(memory, first, position, slot)];
     words[link + slot * stride] = rest;
-    for (let n = 0; n < written.length; n++) words[written[n] + slot * stride] = 0;
+    if (roster !== 0) words[roster + slot * stride] = 0;
     words[holders + slot] = holder;
   }
   return list;
@@ -59,15 +66,16 @@ export function takeChunk(memory: PoolMemory, holder: number): number {
 
 /** Marks the slots of a list as queued and queues it. */
 export function putChunk(memory: PoolMemory, list: number): void {
-  const { words, link, stride, queuedLinks, holders } = memory;
+  const { words, link, stride, holders } = memory;
   const queued = queuedMark(memory);
-  for (let rest = list; rest !== 0;) {
+  const first = list & SLOT_MASK;
+  for (let rest = list, position = 0; rest !== 0; position++) {
     const slot = rest & SLOT_MASK;
     rest = words[link + slot * stride];
-    words[queuedLinks + slot] = rest;
+    words[queuedLink(memory, first, position, slot)] = rest;
     words[holders + slot] = queued;
   }
-  memory.chunks.put(list & SLOT_MASK);
+  memory.chunks.put(first);
 }
 
 /** Makes a list of up to 64 slots that nobody used before; 0 if there are none. */

@@ -22,7 +22,7 @@ export interface SlotPoolPlaces {
 
 /** Of a list word: its first slot, one slot in its length, and the length of a chunk. */
 export const SlotList: Readonly<
-  Record<'slotMask' | 'one' | 'chunk' | 'takenBit', number>
+  Record<'slotMask' | 'one' | 'chunk', number>
 > = Object.freeze({
-  slotMask: 2 ** 24 - 1, one: 2 ** 24, chunk: SLOT_CHUNK * 2 ** 24, takenBit: 2 ** 16,
+  slotMask: 2 ** 24 - 1, one: 2 ** 24, chunk: SLOT_CHUNK * 2 ** 24,
 });

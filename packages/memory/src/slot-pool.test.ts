@@ -85,20 +85,19 @@ describe('a slot pool', () => {
     expect(taker.take()).toBeGreaterThan(SLOT_CHUNK);
   });
 
-  it('SLOT-POOL-6: a taker of a chunk reads none of its slots, and zeroes what it is to', () => {
-    const words = new Int32Array(wordsFor(100));
-    const layout = {
-      count: 100, control: 0, slots: slotPoolWords(100), strideWords: STRIDE_WORDS, linkWord: 1,
-    };
-    const pool = createSlotPool(words, { ...layout, written: [3] });
+  it.each([undefined, 2])('SLOT-POOL-6: a taker follows no link (roster %s)', (rosterWord) => {
+    const [slots, strideWords] = [slotPoolWords(100), 2 + SLOT_CHUNK];
+    const words = new Int32Array(slots + 101 * strideWords);
+    const layout = { count: 100, control: 0, slots, strideWords, linkWord: 1 };
+    const pool = createSlotPool(words, { ...layout, ...(rosterWord && { rosterWord }) });
     const giver = pool.thread(0);
-    const slots = takeAll(giver);
-    for (const slot of slots) giver.give(slot);
+    const given = takeAll(giver);
+    for (const slot of given) giver.give(slot);
     giver.flush();
-    words.fill(-1, layout.slots);
-    expect(ascending(takeAll(pool.thread(1)))).toEqual(slots);
-    const zeroed = slots.map((slot) => words[layout.slots + slot * STRIDE_WORDS + 3]);
-    expect(new Set(zeroed)).toEqual(new Set([0]));
+    for (const slot of given) words[slots + slot * strideWords + 1] = -1;
+    const table = slots - 2 * 112;
+    expect(words.subarray(table, table + 112).some(Boolean)).toBe(rosterWord === undefined);
+    expect(ascending(takeAll(pool.thread(1)))).toEqual(given);
   });
 
   it('SLOT-POOL-3: names the holder of a slot', () => {

@@ -18,7 +18,7 @@
  * SLOT-POOL-5: a thread that ends anywhere stops nobody, and after an adoption no slot is lost. A
  * chunk that the dead thread had taken out of the queue and not yet marked still says queued; an
  * adoption tells it from the chunks that really are queued by giving those a new epoch.
- * SLOT-POOL-6: who takes a chunk writes to its slots and reads none (slot-chunks.ts).
+ * SLOT-POOL-6: who takes a chunk follows no link inside its slots (slot-chunks.ts).
  *
  * Threads: one `SlotPoolThread` per thread index, used by that thread only. The holder table may be
  * read by anybody; another thread's words may change under the reader.
@@ -65,13 +65,14 @@ export interface SlotPoolLayout {
    */
   readonly keep?: number;
   /**
-   * Words of a slot, one in each further cache line, that a taker writes before anything else. They
-   * are zeroed when a chunk comes from another thread (SLOT-POOL-6). @default none
+   * Index, inside a slot, of 64 words that a free slot has no use for (SLOT-POOL-6). The first is
+   * zeroed when a chunk comes from another thread, which fetches its cache line. @default none
    */
-  readonly written?: readonly number[];
+  readonly rosterWord?: number;
 }
 
-const { slotMask: SLOT_MASK, one: ONE, chunk: CHUNK_BITS, takenBit: TAKEN } = SlotList;
+const { slotMask: SLOT_MASK, one: ONE, chunk: CHUNK_BITS } = SlotList;
+const TAKEN = 2 ** 16;
 
 /** One thread's end of a pool. */
 export interface SlotPoolThread {
@@ -159,7 +160,7 @@ export function createSlotPool(words: Int32Array, layout: SlotPoolLayout): SlotP
   const shared: PoolMemory = {
     words, count, keep,
     link: layout.slots + layout.linkWord,
-    written: (layout.written ?? []).map((word) => layout.slots + word),
+    roster: layout.rosterWord === undefined ? 0 : layout.slots + layout.rosterWord,
     stride: layout.strideWords,
     used: control,
     epoch: control + 1,

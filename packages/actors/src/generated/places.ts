@@ -48,12 +48,15 @@ export function takeSlot(mail: Mailboxes): string {
     words[slot + ${holders}] = ${taken};`;
 }
 
-/** Gives back `slot`, at word `at`. */
+/**
+ * Gives back `slot`, at word `at`. It does not look whether the slot is taken: other threads write
+ * to that line of the holders, and the look was a twentieth of `actors/big`.
+ */
 export function giveSlot(mail: Mailboxes): string {
   const { holders, free } = mail.slots.places;
-  const { slotMask, one, chunk, takenBit } = SlotList;
+  const { slotMask, one, chunk } = SlotList;
   return `const free = ${own.freeSlots};
-    if (free >= ${chunk} || (words[${holders} + slot] & ${takenBit}) === 0) slots.give(slot);
+    if (free >= ${chunk}) slots.give(slot);
     else {
       words[at + ${next}] = free;
       words[${holders} + slot] = ${free};

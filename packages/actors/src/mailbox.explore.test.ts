@@ -521,7 +521,9 @@ describe('mail between threads', { timeout: 60_000 }, () => {
       sender(OTHER, 0),
       (words, { note }) => {
         const { mail, scheduler } = workerOver(words, OWNER, note);
-        mail.notices.receive = () => true;
+        scheduler.drainReady = () => {
+          if (mail.notices.takeReady() === ACTOR) scheduler.lookAt(ACTOR);
+        };
         for (let step = 0; step < 2; step++) {
           scheduler.step(100);
           Atomics.store(words, BLOCK + word.ready, 0);

@@ -220,13 +220,13 @@ export class Mailboxes {
 
   /** Owner only: moves the remote stack behind the local list. */
   refill(block: number): void {
-    this.append(block, this.slotStacks.take(block + REMOTE_STACK));
+    this.posts.refill(block);
   }
 
   /** Owner only, of an actor that has ended: its last mail comes to the list. Idempotent. */
   close(block: number): void {
     const newest = this.slotStacks.close(block + REMOTE_STACK);
-    if (newest !== STACK_CLOSED) this.append(block, newest);
+    if (newest !== STACK_CLOSED && newest !== 0) this.posts.appendStack(block, newest);
   }
 
   /**
@@ -235,11 +235,6 @@ export class Mailboxes {
    */
   reopen(block: number): void {
     this.slotStacks.reopen(block + REMOTE_STACK);
-  }
-
-  /** Turns what came off the stack round and appends it (MAILBOX-6). */
-  private append(block: number, newest: number): void {
-    if (newest !== 0) this.posts.appendStack(block, newest);
   }
 
   /** Owner only: appends slots that are linked in order. */
@@ -352,9 +347,14 @@ export class Mailboxes {
     return this.threads + this.thread * THREAD_WORDS;
   }
 
-  /** False if `open` would now refuse a thread that is not the owner; cheaper than its refusal. */
-  hasRoom(low: number): boolean {
-    return this.words[this.blocks + indexOfId(low) * BLOCK_WORDS + REMOTE_DEBT] < this.remoteHalf;
+  /** How often `open` would now find a credit; cheaper than its refusal. 0 for an ended actor. */
+  roomOf(low: number, high: number): number {
+    const { words } = this;
+    const block = this.blocks + indexOfId(low) * BLOCK_WORDS;
+    if (words[block + ID_LOW] !== low || words[block + ID_HIGH] !== high) return 0;
+    const isOwn = words[block + OWNER] === this.thread;
+    const local = isOwn ? this.localHalf - words[block + LOCAL_DEBT] : 0;
+    return Math.max(0, local + Math.max(0, this.remoteHalf - words[block + REMOTE_DEBT]));
   }
 
   private takeRemoteCredit(block: number): boolean {

@@ -28,11 +28,13 @@ export const PrivateBlock = struct(4_352, {
   frontLimit: 'u32',
   /** What was read ahead, kept so that no compiler drops the loads. */
   fetched: 'u32',
+  /** The rest of a ready stack that was taken. */
+  nextReady: 'u32',
   stamp: ['u32', 8],
   /** A ring of the last slots that went to other threads, and of their actors. */
   jumpSlots: ['u32', JUMP],
   jumpActors: ['u32', JUMP],
   jumpOldest: 'u32',
   front: ['u32', FRONT_ENTRIES],
-  reserved: ['u8', 108],
+  reserved: ['u8', 104],
 });

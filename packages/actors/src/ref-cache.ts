@@ -1,4 +1,5 @@
 /** The refs that a thread has read last, so that reading one from shared memory makes no object. */
+import { outOfLine } from './out-of-line.js';
 import { ActorRefObject } from './ref-object.js';
 import type { RefHome } from './ref-object.js';
 
@@ -20,7 +21,7 @@ export function createRefCache(home: RefHome, words: Int32Array): RefCache {
   const refs = Array.from({ length: REFS_KEPT }, () => none);
   const make: RefCache['refAt'] = (low, high) =>
     low === 0 ? undefined : (refs[low & MASK] = new ActorRefObject(home, low, high));
-  return lookups(words, refs, MASK, make);
+  return lookups(words, refs, MASK, outOfLine(make));
 }
 
 /**

@@ -3,6 +3,7 @@ import { indexOfId } from './actor-id.js';
 import type { AnyBehaviour } from './contract/behaviour.js';
 import { ActorsError } from './errors.js';
 import type { TargetObject } from './generated/senders.js';
+import { outOfLine } from './out-of-line.js';
 import type { Ask, Tell, TellWait } from './contract/messages.js';
 import type { ActorId, ActorRef } from './contract/ref.js';
 
@@ -13,6 +14,7 @@ export interface RefHome {
   /** The behaviour of an actor, by index; -1 if the actor has ended. */
   behaviourOf(low: number, high: number): number;
   tellTarget(low: number, high: number, behaviour: number): TargetObject;
+  readonly mail: { roomOf(low: number, high: number): number };
   /** Who waits for room in mailboxes. */
   readonly waits: { target(low: number, high: number, behaviour: number): object };
   askTarget(low: number, high: number, behaviour: number): TargetObject;
@@ -52,13 +54,11 @@ export class ActorRefObject implements ActorRef {
 
   get tell(): Tell<unknown> {
     const target = this.tellTarget;
-    return (target !== undefined ? target : this.makeTellTarget()) as Tell<unknown>;
+    return (target !== undefined ? target : ActorRefObject.makeTellTarget(this)) as Tell<unknown>;
   }
 
-  /** Apart, because V8 puts only so many bytes of other functions into a handler. */
-  private makeTellTarget(): TargetObject {
-    return (this.tellTarget = this.home.tellTarget(this.low, this.high, this.behaviourIndex));
-  }
+  private static readonly makeTellTarget = outOfLine((ref: ActorRefObject): TargetObject =>
+    (ref.tellTarget = ref.home.tellTarget(ref.low, ref.high, ref.behaviourIndex)));
 
   get tellWait(): TellWait<unknown> {
     this.waitTarget ??=
@@ -73,6 +73,10 @@ export class ActorRefObject implements ActorRef {
     if (this.behaviourIndex < 0) return rejectsOfEnded(indexOfId(this.low)) as Ask<unknown>;
     this.askTarget ??= this.home.askTarget(this.low, this.high, this.behaviourIndex);
     return this.askTarget as Ask<unknown>;
+  }
+
+  get room(): number {
+    return this.home.mail.roomOf(this.low, this.high);
   }
 
   get id(): ActorId {

@@ -27,6 +27,11 @@ export interface ActorRef<P = unknown> {
    * else tell throws.
    */
   readonly tellWait: TellWait<P>;
+  /**
+   * How many tells of this thread the mailbox takes now; 0 once the actor has ended. Other senders
+   * may take that room first.
+   */
+  readonly room: number;
   /** Sends and returns a promise that always settles; what tell throws is its rejection. */
   readonly ask: Ask<P>;
   readonly id: ActorId;

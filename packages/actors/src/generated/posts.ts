@@ -13,15 +13,19 @@ import { INLINE_BYTES } from '../limits.js';
 import type { Mailboxes } from '../mailbox.js';
 import { appendList, appendStack, refill, schedule } from './lists.js';
 import { actor, blockOf, header, indexIn, own, stamped, takeSlot, threadOf } from './places.js';
+import { readyText } from './ready.js';
+import type { ReadyRoutines } from './ready.js';
 
 /** Posts go to the actor `low`, `high`; `form` is from `formOf`. They return a `Posted`. */
-export interface Posts {
+export interface Posts extends ReadyRoutines {
   /** Tells a message whose payload, if it has one, is in the thread's first free slot already. */
   tell(low: number, high: number, form: number): number;
   /** Tells a message whose payload is these two words. */
   tellWords(low: number, high: number, form: number, first: number, second: number): number;
   /** As `tell`, the request of an ask; only to an actor of this thread. */
   request(low: number, high: number, form: number, ticket: number, replySlot: number): number;
+  /** Mailboxes.refill. */
+  refill(block: number): number;
   /** Owner only: appends what came off a remote stack, which is not nothing. */
   appendStack(block: number, newest: number): number;
 }
@@ -74,7 +78,9 @@ function textOf(mail: Mailboxes): string {
       ${tell(`${NO_ASK} words[at + ${PAYLOAD}] = first; words[at + ${PAYLOAD + 1}] = second;`)}
     }
     function request(low, high, form, ticket, replySlot) { ${post(mail, ask, NOT_BEGUN)} }
-    function appendStack(block, newest) { ${appendStack(mail)} return 0; }`;
+    function refill(block) { ${refill(mail)} return 0; }
+    function appendStack(block, newest) { ${appendStack(mail)} return 0; }
+    ${readyText(mail)}`;
 }
 
 /** Does the rest of a post that has begun. False as from Mailboxes.send: `posted` is the slot. */

@@ -208,7 +208,7 @@ export class IncomingMail {
       const text = `of node ${peer.id} is another version`;
       return this.#refuse(peer, frame, 'ACTORS_BEHAVIOUR_UNKNOWN', text);
     }
-    if (!this.#thread.mail.hasRoom(own.low)) return false;
+    if (this.#thread.mail.roomOf(own.low, own.high) === 0) return false;
     try {
       const isUnnamedTell = frame.kind === FrameKind.tell && frame.number === 0;
       if (isUnnamedTell && isPlain(message) && frame.attachment === undefined)

@@ -26,7 +26,7 @@ const BLOCK_WORDS = ActorBlock.size / 4;
 // Read once: a struct's tables are slow objects in V8, too slow for each turn.
 const OWNER = ActorBlock.word.owner;
 const SCHEDULED = ActorBlock.plain.scheduled;
-const HANDLED = PrivateBlock.plain.handled;
+const { handled: HANDLED, nextReady: NEXT_READY } = PrivateBlock.plain;
 const { handed: HANDED, inbox: INBOX, readyStack: READY_STACK } = ThreadBlock.word;
 /** Turns in a row of a step that looks at no clock. */
 const UNTIMED_TURNS = 1_024;
@@ -81,10 +81,12 @@ export class Scheduler {
 
   /** Handles the actors that became ready. */
   drainReady(): void {
-    for (let index = this.mail.notices.takeReady(); index !== 0;) {
-      const next = this.mail.notices.nextReady(index);
-      if (this.mail.notices.receive(index)) this.lookAt(index);
-      index = next;
+    const { posts, notices, own } = this.mail;
+    for (let rest = posts.takeReady(); ;) {
+      const index = posts.scheduleReady(rest);
+      if (index === 0) return;
+      rest = own[NEXT_READY];
+      if (index < 0 || notices.receive(index)) this.lookAt(Math.abs(index));
     }
   }
 

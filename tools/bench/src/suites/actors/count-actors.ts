@@ -1,5 +1,5 @@
 /** The actors of actors/count. */
-import { actor, ActorsError, ref, u32 } from '@ganglion/actors';
+import { actor, ref, u32 } from '@ganglion/actors';
 import { finish } from './finish.js';
 
 /** Messages of one turn: what an empty mailbox holds. */
@@ -33,20 +33,12 @@ export const Producer = actor(import.meta.url, 'Producer', {
     more: (self) => {
       const { counter, left } = self.state;
       if (counter === undefined) return; // nobody has told it to produce
-      const batch = Math.min(left, BATCH);
-      let sent = 0;
-      try {
-        for (; sent < batch; sent++) counter.tell.increment({ by: 1 });
-        if (batch === 0) {
-          counter.tell.finish();
-          return;
-        }
-      } catch (error) {
-        // The counter has not emptied its mailbox yet: go on in the next turn.
-        if (!(error instanceof ActorsError) || error.code !== 'ACTORS_MAILBOX_FULL') throw error;
-      }
-      self.state.left = left - sent;
-      self.ref.tell.more();
+      // It is the only sender, so the room that it sees stays.
+      const batch = Math.min(left, BATCH, counter.room);
+      for (let sent = 0; sent < batch; sent++) counter.tell.increment({ by: 1 });
+      self.state.left = left - batch;
+      if (left === 0 && counter.room > 0) counter.tell.finish();
+      else self.ref.tell.more();
     },
   },
 });

@@ -1,11 +1,11 @@
 /** The actors of actors/fjthrput: one sends to all others, who count. */
-import { actor, ActorsError, ref, u32, value } from '@ganglion/actors';
+import { actor, ref, u32, value } from '@ganglion/actors';
 import type { ActorRef } from '@ganglion/actors';
 import { finish } from './finish.js';
 
 export const RECEIVERS = 60;
 /** Messages to each receiver in a turn. */
-const BATCH = 16;
+const BATCH = 64;
 
 const countedMessages = { counted: { count: u32 } };
 
@@ -67,13 +67,7 @@ export const Dealer = actor(import.meta.url, 'Dealer', {
 
 /** Sends what fits and gives what is left. */
 function sendBatch(receiver: ActorRef<typeof Receiver>, left: number): number {
-  const batch = Math.min(left, BATCH);
-  let sent = 0;
-  try {
-    for (; sent < batch; sent++) receiver.tell.work({ by: 1 });
-  } catch (error) {
-    // The receiver has not emptied its mailbox yet: go on in the next turn.
-    if (!(error instanceof ActorsError) || error.code !== 'ACTORS_MAILBOX_FULL') throw error;
-  }
-  return left - sent;
+  const batch = Math.min(left, BATCH, receiver.room);
+  for (let sent = 0; sent < batch; sent++) receiver.tell.work({ by: 1 });
+  return left - batch;
 }

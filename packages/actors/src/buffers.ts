@@ -199,6 +199,7 @@ export class ThreadBuffers {
   /** A buffer in a slot of its own, to which `fill` gives a block. */
   make(owner: Owner, fill: (slot: number) => void): OwnedBuffer {
     const { mail, words, memory } = this.#thread;
+    mail.handoffs.close();
     const slot = mail.slots.take();
     if (slot === 0) {
       const text = `a buffer needs one of the ${memory.sizes.slots} slots, and none is free`;

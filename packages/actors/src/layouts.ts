@@ -167,7 +167,15 @@ export const ThreadBlock = struct(320, {
   turnActor: 'i32',
   /** 1 while the thread is in a call of `self.native`, whose time counts for no limit. */
   inNative: 'i32',
-  reservedTurn: ['u8', 52],
+  /** The hand-off of the present turn (handoffs.ts): its actor or 0, its message and its slot. */
+  handoffLow: 'i32',
+  handoffHigh: 'i32',
+  handoffMessage: 'i32',
+  handoffBytes: 'i32',
+  handoffSlot: 'i32',
+  handoffFirst: 'i32',
+  handoffSecond: 'i32',
+  reservedTurn: ['u8', 24],
   /** Rises at the start and at the end of what SENDING-1 covers: odd = in the midst of it. */
   sendPasses: 'i32',
   /** The actor that mail or a notice is under way to, or 0. */

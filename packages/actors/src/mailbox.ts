@@ -23,11 +23,12 @@
 import { atomicsOf, createReturnStacks, privateWords, STACK_CLOSED } from '@ganglion/memory';
 import type { ReturnStacks, SlotPoolThread, WordAtomics } from '@ganglion/memory';
 import { indexOfId } from './actor-id.js';
-import { ActorsError } from './errors.js';
 import { compilePosts } from './generated/posts.js';
 import type { Posts } from './generated/posts.js';
+import { Handoffs } from './handoffs.js';
 import { JumpPointers } from './jump-pointers.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { hasEnded, mailboxFull, slotsExhausted } from './mailbox-errors.js';
 import { PrivateBlock } from './private-block.js';
 import type { SystemMemory } from './memory.js';
 import { Notices } from './notices.js';
@@ -90,6 +91,7 @@ export class Mailboxes {
   private readonly describe: (low: number) => string;
   readonly stamp: Stamp;
   readonly jumps: JumpPointers;
+  readonly handoffs: Handoffs;
   readonly posts: Posts;
 
   constructor(
@@ -125,6 +127,7 @@ export class Mailboxes {
     const lives = this.words[this.threadBlock + ThreadBlock.word.lives];
     this.notices = new Notices(memory, thread, lives);
     this.stamp = new Stamp({ words: this.words, own, node: memory.node, thread, lives });
+    this.handoffs = new Handoffs(this);
     this.posts = compilePosts(this);
   }
 
@@ -134,20 +137,22 @@ export class Mailboxes {
    * @returns the slot
    */
   open(low: number, high: number, message: number, payloadBytes: number): number {
+    this.handoffs.close();
     const words = this.words;
     const block = this.blocks + indexOfId(low) * BLOCK_WORDS;
-    if (words[block + ID_LOW] !== low || words[block + ID_HIGH] !== high) throw this.exited(low);
+    if (words[block + ID_LOW] !== low || words[block + ID_HIGH] !== high)
+      throw hasEnded(this.describe(low));
     const local = words[block + OWNER] === this.thread;
     if (local) {
       if (words[block + LOCAL_DEBT] >= this.localHalf && !this.pullCredits(block))
-        throw this.full(low);
+        throw mailboxFull(this.describe(low), this.localHalf + this.remoteHalf);
       words[block + LOCAL_DEBT] += 1;
     } else this.openRemote(low, block);
     const slot = this.slots.take();
     if (slot === 0) {
       if (local) words[block + LOCAL_DEBT] -= 1;
       else this.takeBackRemote(block);
-      throw this.exhausted(low);
+      throw slotsExhausted(this.describe(low));
     }
     const at = this.slotBase + slot * SLOT_WORDS;
     words[at + PAYLOAD_BYTES] = payloadBytes;
@@ -165,8 +170,9 @@ export class Mailboxes {
    * needed (ACTORS-O5). @throws ActorsError ACTORS_SLOTS_EXHAUSTED
    */
   reserve(low: number): number {
+    this.handoffs.close();
     const slot = this.slots.take();
-    if (slot === 0) throw this.exhausted(low);
+    if (slot === 0) throw slotsExhausted(this.describe(low));
     return slot;
   }
 
@@ -195,7 +201,7 @@ export class Mailboxes {
     this.notices.enter(indexOfId(low));
     if (this.takeRemoteCredit(block)) return;
     this.notices.leave();
-    throw this.full(low);
+    throw mailboxFull(this.describe(low), this.localHalf + this.remoteHalf);
   }
 
   private takeBackRemote(block: number): void {
@@ -311,6 +317,7 @@ export class Mailboxes {
 
   /** Owner only: puts an idle actor into the run queue, a new one at its head (ACTORS-S1). */
   schedule(index: number, block: number): void {
+    this.handoffs.close();
     const words = this.words;
     words[block + SCHEDULED] = 1;
     if (words[block + IS_NEW] === 0) {
@@ -349,6 +356,7 @@ export class Mailboxes {
 
   /** How often `open` would now find a credit; cheaper than its refusal. 0 for an ended actor. */
   roomOf(low: number, high: number): number {
+    this.handoffs.close();
     const { words } = this;
     const block = this.blocks + indexOfId(low) * BLOCK_WORDS;
     if (words[block + ID_LOW] !== low || words[block + ID_HIGH] !== high) return 0;
@@ -377,20 +385,5 @@ export class Mailboxes {
         return true;
       }
     }
-  }
-
-  private exhausted(low: number): ActorsError {
-    const text = `no message slot is free for ${this.describe(low)} (option slots)`;
-    return new ActorsError('ACTORS_SLOTS_EXHAUSTED', text);
-  }
-
-  private full(low: number): ActorsError {
-    const waiting = this.localHalf + this.remoteHalf;
-    const text = `the mailbox of ${this.describe(low)} is full: ${waiting} messages wait`;
-    return new ActorsError('ACTORS_MAILBOX_FULL', text);
-  }
-
-  private exited(low: number): ActorsError {
-    return new ActorsError('ACTORS_EXITED', `${this.describe(low)} has ended`);
   }
 }

@@ -22,6 +22,9 @@ export const PrivateBlock = struct(4_352, {
   /** The actor whose slot the next tell may join, or 0, and that slot (SERIES-1). */
   seriesLow: 'u32',
   seriesSlot: 'u32',
+  /** A `Handoff`, and how many more may be handled in a row. */
+  handoff: 'u32',
+  relaysLeft: 'u32',
   frontHead: 'u32',
   frontTail: 'u32',
   /** FRONT_ENTRIES while routines may use the front, else 0. */
@@ -36,5 +39,5 @@ export const PrivateBlock = struct(4_352, {
   jumpActors: ['u32', JUMP],
   jumpOldest: 'u32',
   front: ['u32', FRONT_ENTRIES],
-  reserved: ['u8', 104],
+  reserved: ['u8', 96],
 });

@@ -19,6 +19,7 @@ import type { TargetObject } from './generated/senders.js';
 import type { ActorId } from './contract/ref.js';
 import { ActorBlock, MessageSlot, SystemBlock, ThreadBlock } from './layouts.js';
 import { importBehaviour } from './import-behaviour.js';
+import { hasEnded } from './mailbox-errors.js';
 import { Mailboxes } from './mailbox.js';
 import { ThreadHeap } from './memory.js';
 import type { SystemMemory } from './memory.js';
@@ -190,7 +191,7 @@ export class ActorThread implements ProgramScope, RefHome {
   takeBack(low: number, slot: number): ActorsError {
     this.dropPayload(slot);
     this.mail.release(slot);
-    return new ActorsError('ACTORS_EXITED', `${this.describe(low)} has ended`);
+    return hasEnded(this.describe(low));
   }
 
   payloadWord(slot: number): number {

@@ -114,8 +114,8 @@ test('TRACING-2: without a tracer a thread is the same as ever', () => {
     for (const [n, behaviour] of BEHAVIOURS.entries())
       expect(thread.programs[n]?.code).toBe(behaviour.code);
   }
-  expect(source(plain)).toContain('postWords(');
-  expect(source(traced([]))).not.toContain('postWords(');
+  expect(source(plain)).toContain('function tell(');
+  expect(source(traced([]))).not.toContain('function tell(');
 });
 
 test('TRACING-3: a tracer that throws is switched off, and told of once', async () => {

@@ -7,6 +7,7 @@
  */
 import { compileRoutines, STACK_CLOSED } from '@ganglion/memory';
 import { indexOfId } from '../actor-id.js';
+import { Handoff } from '../handoffs.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { JUMP, PrivateBlock } from '../private-block.js';
 import { INLINE_BYTES } from '../limits.js';
@@ -99,7 +100,11 @@ export function finishPost(mail: Mailboxes, low: number, posted: number): boolea
 
 /** Only the owner reads the block's first line, which a look would take from its core. */
 function post(mail: Mailboxes, writes: string, remote: string): string {
-  return `const block = ${blockOf(mail, 'low')};
+  return `if (${own.handoff} !== ${Handoff.closed}) {
+      if (${own.handoff} === ${Handoff.made}) ${NOT_BEGUN}
+      ${own.handoff} = ${Handoff.closed};
+    }
+    const block = ${blockOf(mail, 'low')};
     const free = ${own.freeSlots};
     if (${actor.idLow} !== low || ${actor.idHigh} !== high || free === 0) ${NOT_BEGUN}
     if (${actor.owner} !== ${mail.thread}) { ${remote} }

@@ -7,6 +7,7 @@
  *   Its teller is that of SENDER-2; with development checks it goes through References.open.
  */
 import { ActorsError } from '../errors.js';
+import { Handoff } from '../handoffs.js';
 import { MessageSlot } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import type { FieldsLayout, PlacedField } from '../message-layout.js';
@@ -15,6 +16,7 @@ import { ActorRefObject } from '../ref-object.js';
 import type { References } from '../references.js';
 import { compileIn } from './compile.js';
 import type { GeneratedMemory } from './compile.js';
+import { HANDOFF_WORDS, handOffOf } from './handoffs.js';
 import { actor, blockOf, own, slotIn, slotWord } from './places.js';
 import { finishPost, formOf, Posted } from './posts.js';
 import { joinOf, strideOf } from './series.js';
@@ -222,7 +224,11 @@ export function fieldsTeller(
     post = words === undefined ? `(place(${values}), ${post})` : `postWords(${to}, ${words})`;
   }
   const join = `if (${own.seriesLow} === low && join(low, high, ${values}) === true) return;`;
+  const isShort = !isReply && strideOf(layout) <= HANDOFF_WORDS;
+  const handOff =
+    `if (${own.handoff} === ${Handoff.open} && handOff(low, high, ${values}) === true) return;`;
   // `tell` is small, so that V8 puts it into the handler, where the fields' object is never made.
+  // Of the rest it takes in what is frequent.
   return compileIn(
     scope,
     { ...postNames(scope), ...checkNames(scope, layout, owner) },
@@ -230,14 +236,30 @@ export function fieldsTeller(
     function join(low, high, ${values}) {
       ${joinOf(scope.mail, message, strideOf(layout), writesOf(layout))}
     }
+    function handOff(low, high, ${values}) {
+      ${isShort ? handOffOf(scope.mail, message, layout.bytes, writesOf(layout)) : ''}
+    }
     function rest(posted, low, high, ${values}) {
+      if (${own.handoff} === ${Handoff.made}) {
+        mail.handoffs.close();
+        ${isReply ? '' : join}
+        posted = ${post};
+        if (posted === ${Posted.done}) return;
+      }
       ${restOf(`${openOf(layout, message)} scope.send(low, slot);`)}
+    }
+    function post(low, high, ${values}) {
+      const posted = ${post};
+      if (posted !== ${Posted.done}) rest(posted, low, high, ${values});
+    }
+    function send(low, high, ${values}) {
+      ${isReply ? '' : join}
+      ${isShort ? handOff : ''}
+      post(low, high, ${values});
     }
     return function tell(low, high, fields) {
       ${readsOf(layout)}
-      ${isReply ? '' : join}
-      const posted = ${post};
-      if (posted !== ${Posted.done}) rest(posted, low, high, ${values});
+      send(low, high, ${values});
     };`,
   );
 }

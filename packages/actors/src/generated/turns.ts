@@ -7,12 +7,14 @@
  * (TURN-2). And `constants` are read before the loops: what a loop takes from a closure is known
  * too late for its accesses to be folded.
  */
+import { Handoff } from '../handoffs.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import { Phase } from '../phases.js';
 import { compileIn } from './compile.js';
 import { dispatchNames, dispatchOf, handleOf, messageNames } from './dispatch.js';
 import type { DispatchedMessage, DispatchScope, HeldHandler } from './dispatch.js';
+import { HANDOFF_WORDS, openOf, Relayed, relayOf } from './handoffs.js';
 import { frontAt } from './lists.js';
 import { actor, blockOf, indexIn, own, slotIn, slotWord, stamped, threadOf } from './places.js';
 import { seriesOf } from './series.js';
@@ -33,6 +35,8 @@ export interface TurnWorker<S> {
   readonly reductions: number;
   /** By behaviour, from its first turn on this worker. */
   readonly compiled: readonly (Turns | undefined)[];
+  /** By behaviour, from its first hand-off on this worker. */
+  readonly relays: readonly (Relay | undefined)[];
   /** The `self` of an isolate-state actor. */
   instance(block: number): S;
   /** A `self` that shared-state actors have by turns. */
@@ -43,19 +47,26 @@ export interface TurnWorker<S> {
   stop(index: number): void;
 }
 
+/** Handles hand-offs (`relayOf`). What a handler throws comes through. */
+export type Relay = (isNested: boolean) => number;
+
 /** See the file's header. */
 export interface Turns {
   /**
-   * Begins with the actor `ready` of the private block. Returns the behaviour of the next such, or
-   * NOBODY. What a handler throws comes through: within a `try` its call took 12 ns more.
+   * Begins with the actor `ready` of the private block. Returns the behaviour of the next such,
+   * NOBODY or HANDED. What a handler throws comes through: within a `try` its call took 12 ns more.
    */
   readonly run: (isNested: boolean) => number;
+  /** Most behaviours never need theirs. */
+  readonly compileRelay: () => Relay;
   /** Ends `self` and the views of a turn that threw (VIEW-1). */
   readonly abort: () => void;
 }
 
 /** Turns have taken no actor out of the run queue that has not had its turn. */
 export const NOBODY = -1;
+/** The present turn has made a hand-off, and is over but for its marks. */
+export const HANDED = -2;
 
 const { fromLow, fromHigh } = MessageSlot.plain;
 const { plain, word } = ActorBlock;
@@ -75,8 +86,8 @@ export function compileTurns<S>(
   const held = `${self.renew} worker.hold(index, self, { result, view }, reductions);`;
   const stopped = `self.stopRequested = false; ${self.leave} worker.stop(index);`;
   const kept: object = Object.create({});
-  const { compiled } = worker;
-  const constants = { words, kept, worker, compiled, ...dispatchNames(scope) };
+  const { compiled, relays } = worker;
+  const constants = { words, kept, worker, compiled, relays, ...dispatchNames(scope) };
   const names = { constants, kept, worker, StateView, ...messageNames(dispatched) };
   const prologue = `const { ${Object.keys(constants).join(', ')} } = constants;`;
   // By message, from its first series. Each returns the reductions left; -1 if it ended the turn.
@@ -97,9 +108,15 @@ export function compileTurns<S>(
       })}
     };`,
   ));
+  const allowSeries = `${own.seriesMask} = ${code.returned === undefined ? -1 : 0};`;
+  const compileRelay = (): Relay => {
+    const handle = relayedOf(scope, dispatched, self);
+    const body = relayOf(mail, { behaviour, arrive: allowSeries, ...self, handle });
+    return compileIn(scope, names, `return function relay(isNested) { ${prologue} ${body} };`);
+  };
   return compileIn(
     scope,
-    { ...names, series, compileSeries },
+    { ...names, series, compileSeries, compileRelay },
     `${self.renew} ${views((n) => `kept.view${n} = new View${n}();`)}
     function runTurns(isNested) {
       ${prologue}
@@ -107,7 +124,8 @@ export function compileTurns<S>(
       for (;;) {
         const block = ${blockOf(mail, 'index')};
         ${beginOf(mail)}
-        ${own.seriesMask} = ${code.returned === undefined ? -1 : 0};
+        ${allowSeries}
+        ${openOf(mail)}
         ${self.enter}
         turn: {
           ${dispatchOf(scope, dispatched, { held, stopped })}
@@ -122,8 +140,32 @@ export function compileTurns<S>(
     function abort() {
       ${self.abort} ${isChecked ? views((n) => `kept.view${n}.at = ${EXPIRED};`) : ''}
     }
-    return { run: runTurns, abort };`,
+    return { run: runTurns, compileRelay, abort };`,
   );
+}
+
+/** Statements that run the handler of the `message` of a hand-off. */
+function relayedOf(
+  scope: DispatchScope,
+  messages: readonly DispatchedMessage[],
+  self: SelfStatements,
+): string {
+  const index = indexIn(scope.mail, 'low');
+  const held = `${self.renew} mail.handoffs.forgetSlot();
+    worker.hold(${index}, self, { result, view }, worker.reductions - 1);
+    return ${Relayed.left};`;
+  const cases = messages.map((message, n) =>
+    message.isValue || message.isReply || message.stride > HANDOFF_WORDS
+      ? ''
+      : `case ${n}: { ${handleOf(scope, message, n, held)} break; }`);
+  return `switch (message) { ${cases.join('\n')} }
+    if (self.stopRequested === true) {
+      self.stopRequested = false;
+      ${self.leave}
+      mail.handoffs.leave(slot);
+      worker.stop(${index});
+      return ${Relayed.left};
+    }`;
 }
 
 /** Statements for the `self` of a turn. */
@@ -167,7 +209,10 @@ function beginOf({ threadBlock }: Mailboxes): string {
 /** What came to the remote stack during the turn is announced (NOTICE-1). */
 const REQUEUE = `if (words[block + ${plain.localDebt}] < 0) mail.returnCredits(block);
   if (words[block + ${plain.mailboxHead}] !== 0) mail.schedule(index, block);
-  else words[block + ${plain.scheduled}] = 0;`;
+  else {
+    words[block + ${plain.scheduled}] = 0;
+    if (${own.handoff} === ${Handoff.made}) return ${HANDED};
+  }`;
 
 /**
  * With a call: V8 ends a worker that was told to end at calls and loops. So a turn that was too
@@ -176,6 +221,7 @@ const REQUEUE = `if (words[block + ${plain.localDebt}] < 0) mail.returnCredits(b
 function endOf({ threadBlock }: Mailboxes): string {
   return `checkpoint();
     ${stamped(fromLow)} = ${stamped(fromHigh)} = ${own.seriesMask} = ${own.seriesLow} = 0;
+    ${own.handoff} = ${Handoff.closed};
     words[${threadBlock + thread.turnSequence}] += 1;`;
 }
 

@@ -97,6 +97,7 @@ export class Succession {
     for (const slot of lost.empty) this.#free(slot);
     this.#words[this.#at + own.releasing] = 0;
     await this.#restoreMail(lost);
+    this.#mail.handoffs.recover();
     this.#resignal();
     this.#endTurn(lost);
     this.#eachOwn((index, block) => this.#goOn(index, block));
@@ -110,6 +111,7 @@ export class Succession {
   #begin(): void {
     const words = this.#words;
     this.#thread.letters.succeed();
+    this.#mail.handoffs.succeed();
     Atomics.store(words, this.#at + own.sleeping, 0);
     words[this.#at + own.sendActor] = 0;
     words[this.#at + own.sendSlot] = 0;

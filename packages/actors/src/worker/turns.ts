@@ -6,8 +6,9 @@
  * code. Imported names are no constants to it, so those are read once, up here.
  */
 import type { HeldHandler } from '../generated/dispatch.js';
-import { compileTurns, NOBODY } from '../generated/turns.js';
-import type { Turns, TurnWorker } from '../generated/turns.js';
+import { Relayed } from '../generated/handoffs.js';
+import { compileTurns, HANDED, NOBODY } from '../generated/turns.js';
+import type { Relay, Turns, TurnWorker } from '../generated/turns.js';
 import type { FieldsViewObject } from '../generated/views.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
 import { PrivateBlock } from '../private-block.js';
@@ -26,14 +27,17 @@ const BLOCK_WORDS = ActorBlock.size / 4;
 const INDEX_MASK = 2 ** 20 - 1;
 const { idLow: ID_LOW, idHigh: ID_HIGH, owner: OWNER, phase: PHASE } = ActorBlock.word;
 const { activation: ACTIVATION, behaviour: BEHAVIOUR, epoch: EPOCH } = ActorBlock.plain;
-const { inHand, stealRequest, turnActor, turnSequence } = ThreadBlock.word;
+const { isNew: IS_NEW } = ActorBlock.plain;
+const { handoffLow, inHand, stealRequest, turnActor, turnSequence } = ThreadBlock.word;
 const { budget: BUDGET, handled: HANDLED, ready: READY, turns: TURNS } = PrivateBlock.plain;
+const { relaysLeft: RELAYS_LEFT } = PrivateBlock.plain;
 const BUDGET_MAX = 2 ** 30;
 
 /** See the file's header. */
 export class WorkerTurns implements TurnWorker<ActorSelf> {
   reductions = INITIAL_REDUCTIONS;
   readonly compiled: (Turns | undefined)[] = [];
+  readonly relays: (Relay | undefined)[] = [];
   /**
    * Runs at most `count` turns, while actors are runnable and fewer than `budget` messages are
    * handled. Returns how many. Stale entries of the queue do nothing (SCHEDULER-1).
@@ -67,6 +71,7 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
             const turns = compiled[behaviour];
             behaviour = turns === undefined ? this.compile(behaviour) : turns.run(false);
           }
+          if (behaviour === HANDED) this.handOver();
         } catch (error) {
           this.failed(error);
         }
@@ -86,11 +91,51 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
 
   hold(index: number, self: ActorSelf, held: HeldHandler, reductions: number): void {
     const { words, mail } = this.home.thread;
+    mail.handoffs.close();
     this.lives.activate(index, words[mail.threadBlock + inHand], self, held, reductions);
   }
 
   stop(index: number): void {
+    this.home.thread.mail.handoffs.close();
     this.lives.end(index, 'normal');
+  }
+
+  /** Handles the hand-off of the present turn and those that follow, and ends the last turn. */
+  private handOver(): void {
+    const { words, mail } = this.home.thread;
+    const { own, handoffs, threadBlock } = mail;
+    const block = mail.blocks + (words[threadBlock + handoffLow] & INDEX_MASK) * BLOCK_WORDS;
+    const most = Math.min(own[TURNS] - 1, own[BUDGET] - own[HANDLED]);
+    const isUsual = most > 0 && (words[block + EPOCH] | words[block + IS_NEW]) === 0;
+    const slot = isUsual ? handoffs.enter() : 0;
+    if (slot !== 0 && this.relay(words[block + BEHAVIOUR], most) !== Relayed.left) {
+      handoffs.leave(slot);
+      const index = words[threadBlock + turnActor];
+      mail.reschedule(index, mail.blocks + index * BLOCK_WORDS);
+    }
+    handoffs.close();
+    this.endTurn();
+  }
+
+  /** Returns how it ended: a `Relayed`, or with a behaviour that has had no turn here. */
+  private relay(first: number, most: number): number {
+    const { own } = this.home.thread.mail;
+    own[RELAYS_LEFT] = most;
+    let next = first;
+    try {
+      while (next >= 0 && this.compiled[next] !== undefined)
+        next = (this.relays[next] ??= (this.compiled[next] as Turns).compileRelay())(false);
+    } finally {
+      own[TURNS] -= most - own[RELAYS_LEFT];
+      own[HANDLED] += most - own[RELAYS_LEFT];
+    }
+    return next;
+  }
+
+  private endTurn(): void {
+    const { words, mail } = this.home.thread;
+    mail.stamp.setFrom(0, 0);
+    words[mail.threadBlock + turnSequence] += 1;
   }
 
   /** Returns the behaviour; NOBODY if the ready actor has to wait until that is imported. */
@@ -131,6 +176,8 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
     const { thread } = this.home;
     const { words, mail } = thread;
     if ((words[mail.threadBlock + turnSequence] & 1) === 0) throw error;
+    mail.handoffs.close();
+    mail.handoffs.forgetSlot();
     const index = words[mail.threadBlock + turnActor];
     const slot = words[mail.threadBlock + inHand];
     this.compiled[words[thread.blockOf(index) + BEHAVIOUR]]?.abort();
@@ -141,7 +188,6 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
       this.lives.failInHand(index, slot, 'crashed', error);
       this.lives.end(index, 'crashed', error);
     }
-    mail.stamp.setFrom(0, 0);
-    words[mail.threadBlock + turnSequence] += 1;
+    this.endTurn();
   }
 }

@@ -1,0 +1,125 @@
+/** Statements that make a hand-off (../handoffs.ts), and that handle one after the other. */
+import { Handoff } from '../handoffs.js';
+import { MessageSlot, ThreadBlock } from '../layouts.js';
+import type { Mailboxes } from '../mailbox.js';
+import {
+  actor, blockOf, header, indexIn, own, slotIn, slotWord, stamped, threadOf,
+} from './places.js';
+
+/** Words of the largest payload of a hand-off. */
+export const HANDOFF_WORDS = 2;
+
+/** How hand-offs end, if not with the behaviour of the next: in the turn of the last actor. */
+export const Relayed = Object.freeze({
+  /** Its handler has returned. */
+  handled: -1,
+  /** Its handler goes on after the turn, or has stopped it. */
+  left: -2,
+} as const);
+
+const PAYLOAD = MessageSlot.offset.inline / 4;
+const { fromLow, fromHigh, idSequenceLow } = MessageSlot.plain;
+
+/** The statement with which a turn begins that may make one (HANDOFF-1, -2). */
+export function openOf({ localHalf }: Mailboxes): string {
+  if (localHalf === 0) return '';
+  return `if (${own.frontHead} === ${own.frontTail} && ${own.frontLimit} !== 0 &&
+    ${own.freeSlots} !== 0) ${own.handoff} = ${Handoff.open};`;
+}
+
+/**
+ * Statements that make one for `low`, `high`, and return whether they did.
+ * @param writes statements that write the payload at word `at`
+ */
+export function handOffOf(mail: Mailboxes, message: number, bytes: number, writes: string): string {
+  const thread = threadOf(mail);
+  return `const block = ${blockOf(mail, 'low')};
+    if ((${actor.owner} ^ ${mail.thread} | ${actor.idLow} ^ low | ${actor.idHigh} ^ high |
+      ${actor.remoteStack}) !== 0 || ${actor.scheduled} !== 0) return false;
+    const at = ${mail.threadBlock + ThreadBlock.word.handoffFirst};
+    ${writes}
+    ${thread.handoffMessage} = ${message};
+    ${thread.handoffBytes} = ${bytes};
+    ${thread.handoffHigh} = high;
+    ${thread.handoffLow} = low;
+    ${own.handoff} = ${Handoff.made};
+    return true;`;
+}
+
+/** The parts of the loop over hand-offs that a behaviour gives. */
+export interface RelayStatements {
+  readonly behaviour: number;
+  /** Whenever handlers of the behaviour take over. */
+  readonly arrive: string;
+  /** Declare `self` for the actor `low`, `high` at `block`, and end that. */
+  readonly enter: string;
+  readonly leave: string;
+  /** Runs the handler of `message` for the payload at word `payload`. */
+  readonly handle: string;
+}
+
+/**
+ * Statements that handle the hand-off, for which the slot in hand is stamped, and those that follow
+ * while `relaysLeft` lasts. They return a `Relayed`, or the behaviour of the next one, for which
+ * the slot is stamped. Who has made one has no mail in its list: it had none, and has sent nothing
+ * else. The loop's jump is where V8 ends a worker that was told to end (ACTORS-W3).
+ */
+export function relayOf(mail: Mailboxes, statements: RelayStatements): string {
+  const { behaviour, arrive, enter, leave, handle } = statements;
+  const thread = threadOf(mail);
+  const handled = `{ ${leave} return ${Relayed.handled}; }`;
+  return `const slot = ${slotIn(mail, thread.inHand)};
+    const at = ${slotWord(mail, 'slot')};
+    const payload = at + ${PAYLOAD};
+    ${arrive}
+    for (;;) {
+      ${beginOf(mail)}
+      ${enter}
+      ${handle}
+      ${header.toLow} = 0;
+      const left = ${own.relaysLeft};
+      const sequence = (${stamped(idSequenceLow)} + 1) | 0;
+      if (${own.handoff} !== ${Handoff.made} || left === 0 || sequence === 0) ${handled}
+      ${actor.scheduled} = 0;
+      let next;
+      {
+        const block = ${blockOf(mail, thread.handoffLow)};
+        if ((${actor.epoch} | ${actor.isNew}) !== 0) ${handled}
+        next = ${actor.behaviour};
+      }
+      ${stamped(idSequenceLow)} = ${header.idSequenceLow} = sequence;
+      ${header.fromLow} = low;
+      ${header.fromHigh} = high;
+      if (next !== ${behaviour}) {
+        ${leave}
+        const other = isNested === true ? undefined : relays[next];
+        if (other === undefined) return next;
+        next = other(true);
+        if (next !== ${behaviour}) return next;
+        ${arrive}
+      }
+    }`;
+}
+
+/** Makes the hand-off the message in hand (HANDOFF-3), and then begins the turn of its actor. */
+function beginOf(mail: Mailboxes): string {
+  const thread = threadOf(mail);
+  return `const low = ${thread.handoffLow};
+    const high = ${thread.handoffHigh};
+    const message = ${thread.handoffMessage};
+    const block = ${blockOf(mail, 'low')};
+    ${header.message} = message;
+    ${header.payloadBytes} = ${thread.handoffBytes};
+    words[payload] = ${thread.handoffFirst};
+    words[payload + 1] = ${thread.handoffSecond};
+    ${header.toHigh} = high;
+    ${header.toLow} = low;
+    ${thread.handoffLow} = 0;
+    ${own.handoff} = ${Handoff.open};
+    ${own.relaysLeft} -= 1;
+    ${actor.scheduled} = 1;
+    ${thread.turnSequence} += 2;
+    ${thread.turnActor} = ${indexIn(mail, 'low')};
+    ${stamped(fromLow)} = low;
+    ${stamped(fromHigh)} = high;`;
+}

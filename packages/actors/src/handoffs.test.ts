@@ -6,6 +6,7 @@ import { countDeadLetters } from './dead-letters.js';
 import { BEHAVIOURS, next, seen, Sender, Taker, upTo, usage } from './fixtures/series.js';
 import { f64, reply, u32 } from './kinds.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { waitingFor } from './mail-account.js';
 import { Phase, Signal } from './phases.js';
 import { steppedSystem } from './testing/index.js';
 import type { SteppedSystem } from './testing/index.js';
@@ -158,6 +159,38 @@ test('HANDOFF-1: a sender that has mail left goes on after its receiver', () => 
   system.workers[0].scheduler.turns.reductions = 1;
   system.step(0);
   expect(seen).toEqual(['sent', 1, 'sent', 3]);
+});
+
+test('HANDOFF-1: other threads count it as mail', () => {
+  const { system } = handing(64, (taker, { main }) => {
+    taker.tell.take({ n: 1 });
+    seen.push(waitingFor(main, taker.id.index));
+  });
+  system.step(0);
+  expect(seen).toEqual([1, 1]);
+});
+
+test('HANDOFF-1: it keeps its sender while tells of others that have waited go out', async () => {
+  const system = steppedSystem({ behaviours: [Shared, Isolate], mailboxCapacity: 4 });
+  const [sender, receiver, drained] = await members(system);
+  const full = system.on(0, system.spawn(1, Shared));
+  const { words, mail } = system.workers[0].thread;
+  const { fromLow } = MessageSlot.plain;
+  for (const member of [full, drained]) while (member.room > 0) member.tell.short({ n: 0 });
+  const waited = drained.tellWait.short({ n: 1 });
+  handle = (self, read) => {
+    const slot = words[mail.threadBlock + ThreadBlock.word.inHand];
+    const from = words[mail.slotBase + (slot * MessageSlot.size) / 4 + fromLow];
+    if (read() === 0 && self.ref.id.index === drained.id.index && drained.room === 4)
+      sender.tell.short({ n: 2 });
+    if (read() === 1 || read() === 3) seen.push([read(), from]);
+    if (read() !== 2) return;
+    receiver.tell.short({ n: 3 });
+    void full.tellWait.short({ n: 0 });
+  };
+  system.step(0);
+  await waited;
+  expect(seen).toEqual([[3, sender.id.index], [1, 0]]);
 });
 
 test('HANDOFF-2: without a free slot a tell is refused, and is no hand-off', () => {

@@ -4,13 +4,14 @@
  * no mailbox and no run queue (as in Liedtke, "Improving IPC by kernel design", SOSP 1993: messages
  * in registers, lazy scheduling). generated/handoffs.ts makes and handles them.
  *
- * HANDOFF-1: only the first thing that a turn sends is one. Before the thread takes a slot, counts
- *   credits, schedules an actor or ends the turn in another way, `close` makes it a message like
- *   all others. So nobody can tell the two apart.
+ * HANDOFF-1: a turn makes at most one, before it takes any slot. Before the thread takes a slot,
+ *   counts credits, schedules an actor, stamps for another sender or ends the turn in another way,
+ *   `close` makes it a message like all others. So no actor can tell the two apart.
  * HANDOFF-2: `close` cannot fail: when the turn began a slot was free, and an idle actor has room.
  * HANDOFF-3 (ACTORS-W1): a hand-off exists from the store of `handoffLow`. It is a message when the
  *   slot `handoffSlot` has that target; until then a successor makes it one.
  */
+import assert from 'node:assert/strict';
 import { indexOfId } from './actor-id.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import type { Mailboxes } from './mailbox.js';
@@ -24,7 +25,7 @@ const SLOT_WORDS = MessageSlot.size / 4;
 const PAYLOAD = MessageSlot.offset.inline / 4;
 // Read once: a struct's tables are slow objects in V8.
 const { closed: CLOSED, made: MADE } = Handoff;
-const { handoff: STATE, seriesLow, seriesMask, seriesSlot } = PrivateBlock.plain;
+const { handoff: STATE, seriesLow, seriesMask, seriesSlot, seriesWord } = PrivateBlock.plain;
 const { idLow, idHigh, localDebt, scheduled } = ActorBlock.plain;
 const { askThread, askTicket, message, next, payloadBytes, replySlot, toHigh, toLow } =
   MessageSlot.plain;
@@ -100,6 +101,7 @@ export class Handoffs {
   private takeSlot(): number {
     const { words, slots, slotBase, threadBlock } = this.mail;
     const slot = slots.take();
+    assert.ok(slot !== 0, 'a hand-off has a free slot (HANDOFF-2)');
     const at = slotBase + slot * SLOT_WORDS;
     words[threadBlock + handoffSlot] = slot;
     words[at + next] = 0;
@@ -123,13 +125,14 @@ export class Handoffs {
     words[at + PAYLOAD + 1] = words[threadBlock + handoffSecond];
     words[at + toHigh] = words[threadBlock + handoffHigh];
     words[at + toLow] = low;
-    words[threadBlock + handoffLow] = 0;
-    this.forgetSlot();
     const block = mail.blocks + indexOfId(low) * BLOCK_WORDS;
     words[block + localDebt] += 1;
+    words[threadBlock + handoffLow] = 0;
+    this.forgetSlot();
     mail.appendList(block, slot, slot);
     own[seriesLow] = low & own[seriesMask];
     own[seriesSlot] = slot;
+    own[seriesWord] = words[at + message];
     if (words[block + scheduled] === 0) mail.schedule(indexOfId(low), block);
   }
 }

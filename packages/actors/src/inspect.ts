@@ -6,6 +6,7 @@ import { indexOfId } from './actor-id.js';
 import { CONTROL_THREAD, FIRST_WORKER_THREAD, Phase, phaseName, reasonOf } from './phases.js';
 import type { ActorInfo, SystemStats, WorkerStats } from './contract/inspection.js';
 import { ActorBlock, ThreadBlock } from './layouts.js';
+import { waitingFor } from './mail-account.js';
 import type { ActorThread } from './thread.js';
 import type { PictureNode } from './tree/picture.js';
 import { TurnTimes } from './turn-times.js';
@@ -57,7 +58,7 @@ function inspectBlock(
   const block = thread.blockOf(low);
   const alive = thread.isAlive(low, high);
   const owner = Atomics.load(words, block + word.owner);
-  const debt = words[block + plain.localDebt] + Atomics.load(words, block + word.remoteDebt);
+  const debt = waitingFor(thread, indexOfId(low));
   const worker = alive && owner > CONTROL_THREAD ? workerOf(owner) : undefined;
   const turns = new TurnTimes(thread.memory);
   const turn =

@@ -1,8 +1,10 @@
-/** The credits of a mailbox, counted anew after a thread has died (ACTORS-O4, -W1). */
+/** The credits of a mailbox: counted, and anew after a thread has died (ACTORS-O4, -W1). */
+import { indexOfId } from './actor-id.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import { followersAt, hasFollowers } from './series.js';
 import type { ActorThread } from './thread.js';
 
+const BLOCK_WORDS = ActorBlock.size / 4;
 const SLOT_WORDS = MessageSlot.size / 4;
 const THREAD_WORDS = ThreadBlock.size / 4;
 const NEXT = MessageSlot.plain.next;
@@ -24,6 +26,16 @@ export function settleDebts(thread: ActorThread, index: number, block: number): 
   if (Atomics.load(words, block + word.remoteDebt) !== remote) return false;
   words[block + plain.localDebt] = queued - remote;
   return true;
+}
+
+/** Messages that wait for an actor, as any thread sees them. A hand-off may be counted twice. */
+export function waitingFor({ words, mail }: ActorThread, index: number): number {
+  const block = mail.blocks + index * BLOCK_WORDS;
+  const owner = mail.threads + Atomics.load(words, block + word.owner) * THREAD_WORDS;
+  // First: it has a credit, or its turn, before it is none any more.
+  const isHandedOff = indexOfId(Atomics.load(words, owner + ThreadBlock.word.handoffLow)) === index;
+  const debt = Atomics.load(words, block + word.remoteDebt) + words[block + plain.localDebt];
+  return Number(isHandedOff) + debt;
 }
 
 /** True while a living thread sends to the actor (SENDING-1). */

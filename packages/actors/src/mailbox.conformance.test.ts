@@ -80,7 +80,7 @@ const functions: MailboxSubject = {
         }
       },
       take() {
-        mine().lastOf(block);
+        mine().refill(block);
         return next();
       },
       endTurn: () => mine().returnCredits(block),

@@ -252,12 +252,6 @@ export class Mailboxes {
     words[block + TAIL] = last;
   }
 
-  /** Owner only: the last message that has come, or 0. */
-  lastOf(block: number): number {
-    if (this.words[block + REMOTE_STACK] !== 0) this.refill(block);
-    return this.words[block + TAIL];
-  }
-
   /** Owner only: takes the first message, or 0, in hand (SERIES-2). Gives its credit back. */
   take(block: number): number {
     const words = this.words;

@@ -22,6 +22,8 @@ export const PrivateBlock = struct(4_352, {
   /** The actor whose slot the next tell may join, or 0, and that slot (SERIES-1). */
   seriesLow: 'u32',
   seriesSlot: 'u32',
+  /** That slot's word `message`: from here a load has it sooner after the store. */
+  seriesWord: 'u32',
   /** A `Handoff`, and how many more may be handled in a row. */
   handoff: 'u32',
   relaysLeft: 'u32',
@@ -39,5 +41,5 @@ export const PrivateBlock = struct(4_352, {
   jumpActors: ['u32', JUMP],
   jumpOldest: 'u32',
   front: ['u32', FRONT_ENTRIES],
-  reserved: ['u8', 96],
+  reserved: ['u8', 92],
 });

@@ -54,11 +54,16 @@ export class ActorRefObject implements ActorRef {
 
   get tell(): Tell<unknown> {
     const target = this.tellTarget;
-    return (target !== undefined ? target : ActorRefObject.makeTellTarget(this)) as Tell<unknown>;
+    return (target !== undefined ? target : this.firstTell()) as Tell<unknown>;
   }
 
-  private static readonly makeTellTarget = outOfLine((ref: ActorRefObject): TargetObject =>
-    (ref.tellTarget = ref.home.tellTarget(ref.low, ref.high, ref.behaviourIndex)));
+  /** Apart, because V8 always puts an accessor of few bytes into a handler. */
+  private firstTell(): TargetObject {
+    return ActorRefObject.makeTellTarget(this, this.home);
+  }
+
+  private static readonly makeTellTarget = outOfLine((ref: ActorRefObject, home: RefHome) =>
+    (ref.tellTarget = home.tellTarget(ref.low, ref.high, ref.behaviourIndex)));
 
   get tellWait(): TellWait<unknown> {
     this.waitTarget ??=

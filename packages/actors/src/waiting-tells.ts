@@ -246,6 +246,7 @@ export class WaitingTells {
   #attempt(waiter: Waiter): boolean {
     const { mail } = this.#thread;
     const { fromLow, fromHigh } = mail.stamp;
+    mail.handoffs.close();
     mail.stamp.setFrom(waiter.fromLow, waiter.fromHigh);
     try {
       if (!hasRoom(waiter.send)) return false;

@@ -62,7 +62,8 @@ export interface RelayStatements {
  * Statements that handle the hand-off, for which the slot in hand is stamped, and those that follow
  * while `relaysLeft` lasts. They return a `Relayed`, or the behaviour of the next one, for which
  * the slot is stamped. Who has made one has no mail in its list: it had none, and has sent nothing
- * else. The loop's jump is where V8 ends a worker that was told to end (ACTORS-W3).
+ * else. Before a turn begins comes the loop's jump or a call, where V8 ends a worker that was told
+ * to end (ACTORS-W3).
  */
 export function relayOf(mail: Mailboxes, statements: RelayStatements): string {
   const { behaviour, arrive, enter, leave, handle } = statements;
@@ -114,10 +115,10 @@ function beginOf(mail: Mailboxes): string {
     words[payload + 1] = ${thread.handoffSecond};
     ${header.toHigh} = high;
     ${header.toLow} = low;
+    ${actor.scheduled} = 1;
     ${thread.handoffLow} = 0;
     ${own.handoff} = ${Handoff.open};
     ${own.relaysLeft} -= 1;
-    ${actor.scheduled} = 1;
     ${thread.turnSequence} += 2;
     ${thread.turnActor} = ${indexIn(mail, 'low')};
     ${stamped(fromLow)} = low;

@@ -119,6 +119,7 @@ function post(mail: Mailboxes, writes: string, remote: string): string {
     ${appendList(mail, 'slot', 'slot')}
     ${own.seriesLow} = low & ${own.seriesMask};
     ${own.seriesSlot} = slot;
+    ${own.seriesWord} = form & ${~(BYTES_MASK << BYTES_SHIFT)};
     if (${actor.scheduled} === 0) {
       ${schedule(indexIn(mail, 'low'), `return ${Posted.unscheduled};`)}
     }

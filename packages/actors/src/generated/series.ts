@@ -27,7 +27,7 @@ export function joinOf(mail: Mailboxes, message: number, stride: number, writes:
   return `const block = ${blockOf(mail, 'low')};
     const slot = ${slotIn(mail, own.seriesSlot)};
     const at = ${slotWord(mail, 'slot')};
-    const word = ${header.message};
+    const word = ${own.seriesWord};
     const position = ((word >> ${LAST_SHIFT}) & ${SERIES_MAX - 1}) + 1;
     const debt = ${actor.localDebt};
     const sequence = (${SEQUENCE} + 1) | 0;
@@ -39,7 +39,7 @@ export function joinOf(mail: Mailboxes, message: number, stride: number, writes:
     { const at = payload; ${writes} }
     ${SEQUENCE} = sequence;
     ${actor.localDebt} = debt + 1;
-    ${header.message} = ${SERIES | message} | (position << ${LAST_SHIFT});
+    ${own.seriesWord} = ${header.message} = ${SERIES | message} | (position << ${LAST_SHIFT});
     return true;`;
 }
 
@@ -54,22 +54,27 @@ export interface SeriesStatements {
 
 /**
  * Statements that handle the series at word `at` of the actor at `block`, up to its last message,
- * which they leave alone in the slot (SERIES-2). They return the `reductions` that are left.
+ * which they leave alone in the slot (SERIES-2). They return the `reductions` that are left;
+ * those are `spent` at that position.
  */
 export function seriesOf(mail: Mailboxes, { stride, handle, after }: SeriesStatements): string {
   return `const last = (${header.message} >> ${LAST_SHIFT}) & ${SERIES_MAX - 1};
-    for (let position = words[at + ${POSITION}] & ${SERIES_MAX - 1}; position < last; position++) {
-      if (reductions <= 0) return 0;
-      reductions = (reductions - 1) | 0;
+    let position = words[at + ${POSITION}] & ${SERIES_MAX - 1};
+    const spent = (reductions + position) | 0;
+    const end = spent < last ? spent : last;
+    if (position < end) do {
       ${giveCredit(mail)}
       ${own.handled} += 1;
       const payload = at + ${PAYLOAD} + position * ${stride};
+      position = (position + 1) & ${SERIES_MAX - 1};
+      const reductions = (spent - position) | 0;
       ${handle}
-      words[at + ${POSITION}] = position + 1;
+      words[at + ${POSITION}] = position;
       ${after}
-    }
+    } while (position < end);
+    if (position < last) return 0;
     for (let word = at + ${PAYLOAD}; word < at + ${PAYLOAD + stride}; word++)
       words[word] = words[word + last * ${stride}];
     ${header.message} &= ${~(SERIES | LAST_BITS)};
-    return reductions;`;
+    return (spent - position) | 0;`;
 }

@@ -8,9 +8,11 @@
  *   more, the actors handle the mail that they have and are shut down, the lease is released. For
  *   each of that there is a limit; mail that comes later goes back to its senders.
  */
+import { indexOfId } from '../actor-id.js';
 import type { Lease } from '@ganglion/distribution/contract';
 import { ActorsError } from '../errors.js';
 import { ActorBlock } from '../layouts.js';
+import { waitingFor } from '../mail-account.js';
 import { Phase, Signal } from '../phases.js';
 import { placeActor } from '../spawn.js';
 import type { IdWords } from '../spawn.js';
@@ -23,8 +25,8 @@ import type { Leases } from './leases.js';
 import type { Peer } from './peer.js';
 import { homeOf, SHARDS, shardOf } from './shard-map.js';
 
-const { localDebt, scheduled } = ActorBlock.plain;
-const { owner, phase, remoteDebt } = ActorBlock.word;
+const { scheduled } = ActorBlock.plain;
+const { owner, phase } = ActorBlock.word;
 /** Until the other nodes have answered, of whom none runs a user's code for that. */
 const ANSWER_MS = 1_000;
 /** Until actors have no mail, and again until they have shut down. */
@@ -250,7 +252,7 @@ export class ShardHolder {
     const { words } = thread;
     const block = thread.blockOf(own.low);
     // In this order: a worker marks an actor as scheduled before it gives credits of its mail back.
-    const waiting = Atomics.load(words, block + remoteDebt) + words[block + localDebt];
+    const waiting = waitingFor(thread, indexOfId(own.low));
     const hasRest = waiting <= 0 && words[block + scheduled] === 0 && !isAwaited(own);
     return hasRest || !thread.isAlive(own.low, own.high);
   }

@@ -16,12 +16,12 @@ const { next, toLow, toHigh } = MessageSlot.plain;
 
 /**
  * Refuses the message that was under way, if it did not arrive, and counts credits and relations
- * anew. Every thread has handled what was announced (WORKERS-2). The caller looks at the actor
+ * anew. Every worker has handled what was announced (WORKERS-2). The caller looks at the actor
  * after.
  * @returns false if living senders were under way all the time: the doubt stays (WORKERS-5)
  */
 export function settleDoubt(thread: ActorThread, doubt: Doubt): boolean {
-  const { dead, lives, actor, slot } = doubt;
+  const { actor, slot } = doubt;
   const { words, mail } = thread;
   const block = mail.blocks + actor * BLOCK_WORDS;
   // Not queued: its sender has ended in the midst of it, and may have sent a later one since.
@@ -29,13 +29,18 @@ export function settleDoubt(thread: ActorThread, doubt: Doubt): boolean {
     refuseRequest(thread, slot, 'ACTORS_EXITED', 'was not sent to the end', 'workerLost');
   for (let tries = 1; !settleDebts(thread, actor, block); tries++)
     if (tries === SETTLE_TRIES) return false;
-  const mark = Atomics.load(words, block + word.ready);
-  if (mark === MARKED || isPushedBy(mark, pusherOf(dead, lives - 1)))
-    mail.notices.recover(actor, mark);
+  recoverMark(thread, doubt);
   const id = { low: words[block + word.idLow], high: words[block + word.idHigh] };
   restoreRelations(thread.relations.telling, actor, id);
   thread.relations.remind(actor, id);
   return true;
+}
+
+/** Pushes an actor, or its free block, that the dead thread had marked ready and not pushed. */
+export function recoverMark({ words, mail }: ActorThread, { dead, lives, actor }: Doubt): void {
+  const mark = Atomics.load(words, mail.blocks + actor * BLOCK_WORDS + word.ready);
+  if (mark === MARKED || isPushedBy(mark, pusherOf(dead, lives - 1)))
+    mail.notices.recover(actor, mark);
 }
 
 /** True for a whole message to this very actor that is in nobody's hands. */

@@ -11,7 +11,7 @@
  * SENDING-1: from before it takes a credit of another thread's actor until that actor is in its
  *   owner's ready stack, and so for signals, replies and hand-overs, a thread says in its block
  *   what is under way to whom. After its death only that is in doubt (ACTORS-W1). If its mark is
- *   still there when every thread has handled its stack, the push was not done.
+ *   still there when the stacks have been handled, the push was not done.
  * NOTICE-4: who goes to sleep stores `sleeping`, then looks at its stacks; who pushes looks at
  *   `sleeping` after.
  */

@@ -4,9 +4,10 @@ import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { SystemEvent } from '../contract/system.js';
 import { u32 } from '../kinds.js';
-import { ThreadBlock } from '../layouts.js';
+import { ActorBlock, ThreadBlock } from '../layouts.js';
 import { CONTROL_THREAD } from '../phases.js';
 import type { FromWorker, ToWorker, WorkerData } from '../protocol.js';
+import { MARKED } from '../ready-mark.js';
 import { steppedSystem } from '../testing/index.js';
 import { ActorThread } from '../thread.js';
 import { workerThread } from '../worker-threads.js';
@@ -86,7 +87,7 @@ function staged() {
     words[block + sendActor] = index;
     words[block + sendSlot] = slot;
   };
-  return { started, looks, events, sends, actors, time, elusive, silent };
+  return { started, looks, events, sends, actors, time, elusive, silent, system };
 }
 
 test('WORKERS-2: what a dead worker was sending is looked after by and by', async () => {
@@ -120,6 +121,20 @@ test('WORKERS-2: not before every worker has handled its stacks, or its successo
   started[3]?.say({ kind: 'ready' });
   await new Promise((resolve) => void setImmediate(resolve));
   expect(looks).toEqual([[0, own, 9]]);
+});
+
+test('NOTICE-2: the mark of a dead pusher does not outlive an actor that has ended', async () => {
+  const { started, sends, system, actors: [, ended = 0] } = staged();
+  const { words, mail } = system.workers[0].thread;
+  const block = system.main.blockOf(ended);
+  await system.settle();
+  words[block + ActorBlock.word.ready] = mail.notices.pusher + workerThread(1, 2);
+  words[block + ActorBlock.word.owner] = 0;
+  sends(ended, 0);
+  started[0]?.exit();
+  started[2]?.say({ kind: 'ready' });
+  await new Promise((resolve) => void setImmediate(resolve));
+  expect(words[block + ActorBlock.word.ready]).toBe(MARKED);
 });
 
 test('WORKERS-4: so is what a successor was sending that died before it was ready', async () => {

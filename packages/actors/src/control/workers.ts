@@ -15,6 +15,7 @@
 import type { Clock, Thread, Threads, Timers } from '@ganglion/runtime/contract';
 import type { ExitReason } from '../contract/behaviour.js';
 import type { SystemEvent } from '../contract/system.js';
+import { recoverMark } from '../doubt.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
 import { workerOf, workerThread } from '../worker-threads.js';
 import { CONTROL_THREAD, MAIN_THREAD } from '../phases.js';
@@ -290,6 +291,7 @@ export class Workers {
       }
       if (owner === 0) {
         refuseLost(this.#parts.thread, doubt);
+        recoverMark(this.#parts.thread, doubt);
         return;
       }
       if (await this.#ask(workerOf(owner), doubt)) return;

@@ -20,6 +20,8 @@ constexpr std::chrono::milliseconds kLateMost{2000};
 #else
 constexpr std::chrono::milliseconds kLateMost{100};
 #endif
+// A kernel that does not poll is late in every call, a thread that was held up in one.
+constexpr int kCallsMost = 5;
 
 // A program with every operation, and memory for it.
 class Everything {
@@ -291,10 +293,16 @@ void interrupts(const Level& level, int lanes, const ProgramWords& program, size
   useMemory(engine, memory);
   Message message;
   const std::vector<int32_t> words = program.words();
-  alarm.at = Clock::now() + std::chrono::milliseconds(10);
-  CHECK(run(&engine, words.data(), words.size(), &message) == Outcome::interrupted);
-  const auto late = Clock::now() - alarm.at;
-  CHECK(late < kLateMost);
+  Clock::duration late = kLateMost;
+  for (int calls = 0; calls < kCallsMost && late >= kLateMost; calls++) {
+    alarm.at = Clock::now() + std::chrono::milliseconds(10);
+    CHECK(run(&engine, words.data(), words.size(), &message) == Outcome::interrupted);
+    late = Clock::now() - alarm.at;
+  }
+  if (!CHECK(late < kLateMost)) {
+    printf("  %s, %d lanes, a program of %zu words: %.0f ms\n", level.name, lanes, words.size(),
+           std::chrono::duration<double, std::milli>(late).count());
+  }
   // The next call begins anew.
   alarm.at = Clock::now() + std::chrono::hours(1);
   const std::vector<int32_t> nothing = ProgramWords().words();

@@ -97,15 +97,18 @@ void Lanes::shareRun(uint32_t pieces, Run run, const void* context) {
   if (sleepers_.load(std::memory_order_seq_cst) > 0) wakeHelpers();
   while (runPiece(0)) {
   }
-  for (int i = 0; spins_ && i < kSpins; i++) {
-    if (left_.load(std::memory_order_acquire) == 0) return;
-    pause();
-  }
-  for (;;) {
-    const uint32_t left = left_.load(std::memory_order_acquire);
-    if (left == 0) return;
-    left_.wait(left, std::memory_order_acquire);
-  }
+  awaitPieces();
+}
+
+// Either the last helper sees that the caller waits, or the caller sees that no piece is left.
+void Lanes::awaitPieces() {
+  const auto ended = [this] { return left_.load(std::memory_order_seq_cst) == 0; };
+  for (int i = 0; spins_ && i < kSpins && !ended(); i++) pause();
+  if (ended()) return;
+  std::unique_lock lock(waitLock_);
+  awaited_.store(true, std::memory_order_seq_cst);
+  while (!ended_.wait_for(lock, kAskInterval, ended)) stopped(0);
+  awaited_.store(false, std::memory_order_relaxed);
 }
 
 bool Lanes::runPiece(int lane) {
@@ -119,7 +122,11 @@ bool Lanes::runPiece(int lane) {
   } while (!claims_.compare_exchange_weak(claims, claims - 1, std::memory_order_acq_rel,
                                           std::memory_order_acquire));
   if (!stopped(lane)) run(context, static_cast<uint32_t>(claims & kUnclaimed) - 1, lane);
-  if (left_.fetch_sub(1, std::memory_order_acq_rel) == 1) left_.notify_one();
+  const bool last = left_.fetch_sub(1, std::memory_order_seq_cst) == 1;
+  if (last && awaited_.load(std::memory_order_seq_cst)) {
+    const std::lock_guard lock(waitLock_);
+    ended_.notify_one();
+  }
   return true;
 }
 

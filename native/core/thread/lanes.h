@@ -7,12 +7,14 @@
 // LANES-3: helpers sleep, but between `begin` and `end` they spin for a moment first; with
 //   `spins` false they never do.
 // LANES-4: once the interrupt was raised, pieces that have not begun are passed over. It is asked
-//   on the calling thread, at most once a millisecond.
+//   on the calling thread, at most once a millisecond, also while that waits for the helpers.
 #pragma once
 
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <cstdint>
+#include <mutex>
 #include <thread>
 #include <vector>
 
@@ -57,6 +59,7 @@ class Lanes {
 
   void shareRun(uint32_t pieces, Run run, const void* context);
   bool runPiece(int lane);
+  void awaitPieces();
   bool hasPiece() const;
   void help(int lane);
   void sleep();
@@ -75,6 +78,9 @@ class Lanes {
   std::atomic<const void*> context_{nullptr};
   // Pieces that have not ended.
   alignas(64) std::atomic<uint32_t> left_{0};
+  std::atomic<bool> awaited_{false};
+  std::mutex waitLock_;
+  std::condition_variable ended_;
   alignas(64) std::atomic<uint32_t> wakes_{0};
   std::atomic<int> sleepers_{0};
   std::atomic<bool> open_{false};

@@ -56,14 +56,15 @@ struct Alarm {
   int asked = 0;
 };
 
+bool ask(void* context) {
+  Alarm& alarm = *static_cast<Alarm*>(context);
+  alarm.asked++;
+  return alarm.raised.load();
+}
+
 void stops(int count) {
   Alarm alarm;
-  Lanes lanes({[](void* context) {
-                 Alarm& it = *static_cast<Alarm*>(context);
-                 it.asked++;
-                 return it.raised.load();
-               },
-               &alarm});
+  Lanes lanes({ask, &alarm});
   CHECK(lanes.resize(count, true));
   lanes.begin();
   std::atomic<int> ran{0};
@@ -86,6 +87,27 @@ void stops(int count) {
   CHECK(ran == before + 5);
 }
 
+// The caller has ended its piece before the interrupt is raised, and the helper's goes on.
+void stopsWhileWaiting() {
+  using namespace std::chrono_literals;
+  Alarm alarm;
+  Lanes lanes({ask, &alarm});
+  CHECK(lanes.resize(2, false));
+  lanes.begin();
+  std::atomic<int> present{0};
+  bool stopped = false;
+  lanes.share(2, [&](uint32_t, int lane) {
+    present++;
+    while (present < 2) std::this_thread::yield();
+    if (lane == 0) return;
+    std::this_thread::sleep_for(20ms);
+    alarm.raised = true;
+    for (int i = 0; i < 5000 && !lanes.stopped(lane); i++) std::this_thread::sleep_for(1ms);
+    stopped = lanes.stopped(lane);
+  });
+  CHECK(stopped);
+}
+
 void resizes() {
   Lanes lanes;
   for (const int count : {1, 4, 2, 1, 3}) {
@@ -106,6 +128,7 @@ int main() {
   runsSideBySide();
   stops(1);
   stops(3);
+  stopsWhileWaiting();
   resizes();
   return report();
 }

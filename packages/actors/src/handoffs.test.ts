@@ -5,7 +5,7 @@ import type { ActorRef } from './contract/ref.js';
 import { countDeadLetters } from './dead-letters.js';
 import { BEHAVIOURS, next, seen, Sender, Taker, upTo, usage } from './fixtures/series.js';
 import { f64, reply, u32 } from './kinds.js';
-import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { ActorBlock, MessageSlot } from './layouts.js';
 import { waitingFor } from './mail-account.js';
 import { Phase, Signal } from './phases.js';
 import { steppedSystem } from './testing/index.js';
@@ -103,24 +103,22 @@ test.each(upTo(8))('HANDOFF-1: nobody can tell hand-offs from messages (seed %d)
   expect(short.left).toEqual(short.left.map(() => [0, 0]));
 });
 
-test('ACTORS-I2: hand-offs have the next id and their sender, in one slot', async () => {
+test.each([0, 2 ** 32 - 3])('ACTORS-I2: hand-offs have senders, and ids after %d', async (id) => {
   const system = steppedSystem({ behaviours: [Shared, Isolate] });
   const all = await members(system);
   const { words, mail } = system.workers[0].thread;
-  const { idSequenceLow, fromLow, toLow } = MessageSlot.plain;
-  const slots = new Set<number>();
+  const { idSequenceLow, idSequenceHigh, fromLow, toLow } = MessageSlot.plain;
   handle = (_, read) => {
-    const slot = words[mail.threadBlock + ThreadBlock.word.inHand];
-    const at = mail.slotBase + (slot * MessageSlot.size) / 4;
-    if (read() > 0) slots.add(slot);
-    seen.push([words[at + idSequenceLow], words[at + fromLow], words[at + toLow]]);
+    const at = mail.handoffs.fill() - MessageSlot.offset.inline / 4;
+    const sequence = words[at + idSequenceHigh] * 2 ** 32 + (words[at + idSequenceLow] >>> 0);
+    seen.push([sequence - id, words[at + fromLow], words[at + toLow]]);
     all[read() + 1]?.tell.short({ n: read() + 1 });
   };
+  mail.stamp.own[idSequenceLow - MessageSlot.offset.timestamp / 4] = id;
   all[0].tell.short({ n: 0 });
   expect(system.step(0)).toBe(5);
-  const [[first]] = seen as number[][];
-  expect(seen).toEqual(all.map(({ id }, n) => [first + n, all[n - 1]?.id.index ?? 0, id.index]));
-  expect(slots.size).toBe(1);
+  expect(seen).toEqual(all.map((to, n) => [n + 1, all[n - 1]?.id.index ?? 0, to.id.index]));
+  expect(system.workers[0].scheduler.turns.relays).toHaveLength(2);
 });
 
 /** Runs the task in a turn that may make a hand-off to a taker. */
@@ -179,8 +177,7 @@ test('HANDOFF-1: it keeps its sender while tells of others that have waited go o
   for (const member of [full, drained]) while (member.room > 0) member.tell.short({ n: 0 });
   const waited = drained.tellWait.short({ n: 1 });
   handle = (self, read) => {
-    const slot = words[mail.threadBlock + ThreadBlock.word.inHand];
-    const from = words[mail.slotBase + (slot * MessageSlot.size) / 4 + fromLow];
+    const from = words[mail.handoffs.fill() - MessageSlot.offset.inline / 4 + fromLow];
     if (read() === 0 && self.ref.id.index === drained.id.index && drained.room === 4)
       sender.tell.short({ n: 2 });
     if (read() === 1 || read() === 3) seen.push([read(), from]);

@@ -167,15 +167,22 @@ export const ThreadBlock = struct(320, {
   turnActor: 'i32',
   /** 1 while the thread is in a call of `self.native`, whose time counts for no limit. */
   inNative: 'i32',
-  /** The hand-off of the present turn (handoffs.ts): its actor or 0, its message and its slot. */
+  /** The hand-off of the present turn (handoffs.ts): its actor or 0, its form and its payload. */
   handoffLow: 'i32',
   handoffHigh: 'i32',
-  handoffMessage: 'i32',
-  handoffBytes: 'i32',
-  handoffSlot: 'i32',
+  handoffForm: 'i32',
   handoffFirst: 'i32',
   handoffSecond: 'i32',
-  reservedTurn: ['u8', 24],
+  /** The hand-off in hand (HANDOFF-4): its payload, its actor or 0, and its header. */
+  relayedFirst: 'i32',
+  relayedSecond: 'i32',
+  relayedLow: 'i32',
+  relayedForm: 'i32',
+  relayedSequence: 'i32',
+  relayedFromLow: 'i32',
+  relayedFromHigh: 'i32',
+  /** The slot in which the hand-off of the present turn is being queued, or 0. */
+  handoffSlot: 'i32',
   /** Rises at the start and at the end of what SENDING-1 covers: odd = in the midst of it. */
   sendPasses: 'i32',
   /** The actor that mail or a notice is under way to, or 0. */

@@ -1,9 +1,18 @@
 /**
- * The function, as one that V8 puts into no caller. It takes every call below an accessor for a
- * frequent one, and would spend a handler's budget of inlined bytecode on what is rare. An element
- * of an array is no constant to it, and `call` hides whom a call has reached before.
+ * Functions that V8 puts into no caller. It takes every call below an accessor for a frequent one,
+ * and would spend a handler's budget of inlined bytecode on what is rare.
  */
-export function outOfLine<A, B, R>(rare: (first: A, second: B) => R): typeof rare {
-  const hidden = [rare];
-  return (first, second) => hidden[0].call(undefined, first, second);
-}
+
+/** V8 inlines no function with more bytes of bytecode. */
+const INLINED_BYTES_MAX = 460;
+const CALL_BYTES = 3;
+
+/** A statement that does nothing, and makes its function too large. For strict code. */
+export const OUT_OF_LINE: string =
+  `if (this === 0) { ${'this();'.repeat(INLINED_BYTES_MAX / CALL_BYTES + 1)} }`;
+
+/** The function, as such a one. */
+export const outOfLine = new Function(
+  'rare',
+  `'use strict'; return function (first, second) { ${OUT_OF_LINE} return rare(first, second); };`,
+) as <F extends (first: never, second: never) => unknown>(rare: F) => F;

@@ -54,16 +54,13 @@ export class ActorRefObject implements ActorRef {
 
   get tell(): Tell<unknown> {
     const target = this.tellTarget;
-    return (target !== undefined ? target : this.firstTell()) as Tell<unknown>;
+    if (target !== undefined) return target as Tell<unknown>;
+    return ActorRefObject.firstTell(this) as Tell<unknown>;
   }
 
   /** Apart, because V8 always puts an accessor of few bytes into a handler. */
-  private firstTell(): TargetObject {
-    return ActorRefObject.makeTellTarget(this, this.home);
-  }
-
-  private static readonly makeTellTarget = outOfLine((ref: ActorRefObject, home: RefHome) =>
-    (ref.tellTarget = home.tellTarget(ref.low, ref.high, ref.behaviourIndex)));
+  private static readonly firstTell = outOfLine((ref: ActorRefObject) =>
+    (ref.tellTarget = ref.home.tellTarget(ref.low, ref.high, ref.behaviourIndex)));
 
   get tellWait(): TellWait<unknown> {
     this.waitTarget ??=

@@ -60,20 +60,32 @@ export class Stamp {
 
   /** Stamps the message in the slot at word `at`, with the next id. */
   write(at: number): void {
-    const { own, words } = this;
+    const { own } = this;
     this.block[SERIES_LOW] = 0;
     const sequence = (own[SEQUENCE_LOW] + 1) | 0;
     own[SEQUENCE_LOW] = sequence;
     if (sequence === 0) own[SEQUENCE_HIGH] += 1;
+    this.copy(at);
+  }
+
+  /** The same with the last id. */
+  copy(at: number): void {
+    const { own, words } = this;
     const to = at + FIRST;
     words[to] = own[0];
     words[to + 1] = own[1];
     words[to + 2] = own[2];
     words[to + 3] = own[3];
-    words[to + SEQUENCE_LOW] = sequence;
+    words[to + SEQUENCE_LOW] = own[SEQUENCE_LOW];
     words[to + SEQUENCE_HIGH] = own[SEQUENCE_HIGH];
     words[to + FROM_LOW] = own[FROM_LOW];
     words[to + FROM_HIGH] = own[FROM_HIGH];
+  }
+
+  /** How many ids follow that differ from the last in their low word alone; at most 2^30. */
+  get untilCarry(): number {
+    const left = ~this.own[SEQUENCE_LOW];
+    return left >>> 30 === 0 ? left : 2 ** 30;
   }
 
   /** Names the actor whose turn it is, the sender of what follows; 0 and 0 outside turns. */

@@ -2,9 +2,7 @@
 import { Handoff } from '../handoffs.js';
 import { MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
-import {
-  actor, blockOf, header, indexIn, own, slotIn, slotWord, stamped, threadOf,
-} from './places.js';
+import { actor, blockOf, indexIn, own, stamped, threadOf } from './places.js';
 
 /** Words of the largest payload of a hand-off. */
 export const HANDOFF_WORDS = 2;
@@ -17,7 +15,6 @@ export const Relayed = Object.freeze({
   left: -2,
 } as const);
 
-const PAYLOAD = MessageSlot.offset.inline / 4;
 const { fromLow, fromHigh, idSequenceLow } = MessageSlot.plain;
 
 /** The statement with which a turn begins that may make one (HANDOFF-1, -2). */
@@ -31,15 +28,14 @@ export function openOf({ localHalf }: Mailboxes): string {
  * Statements that make one for `low`, `high`, and return whether they did.
  * @param writes statements that write the payload at word `at`
  */
-export function handOffOf(mail: Mailboxes, message: number, bytes: number, writes: string): string {
+export function handOffOf(mail: Mailboxes, form: number, writes: string): string {
   const thread = threadOf(mail);
   return `const block = ${blockOf(mail, 'low')};
     if ((${actor.owner} ^ ${mail.thread} | ${actor.idLow} ^ low | ${actor.idHigh} ^ high |
       ${actor.remoteStack}) !== 0 || ${actor.scheduled} !== 0) return false;
     const at = ${mail.threadBlock + ThreadBlock.word.handoffFirst};
     ${writes}
-    ${thread.handoffMessage} = ${message};
-    ${thread.handoffBytes} = ${bytes};
+    ${thread.handoffForm} = ${form};
     ${thread.handoffHigh} = high;
     ${thread.handoffLow} = low;
     ${own.handoff} = ${Handoff.made};
@@ -54,33 +50,28 @@ export interface RelayStatements {
   /** Declare `self` for the actor `low`, `high` at `block`, and end that. */
   readonly enter: string;
   readonly leave: string;
-  /** Runs the handler of `message` for the payload at word `payload`. */
+  /** Runs the handler of `form` for the payload at word `payload`. */
   readonly handle: string;
 }
 
 /**
- * Statements that handle the hand-off, for which the slot in hand is stamped, and those that follow
- * while `relaysLeft` lasts. They return a `Relayed`, or the behaviour of the next one, for which
- * the slot is stamped. Who has made one has no mail in its list: it had none, and has sent nothing
- * else. Before a turn begins comes the loop's jump or a call, where V8 ends a worker that was told
- * to end (ACTORS-W3).
+ * Statements that handle the hand-off, and those that follow while `relaysLeft` lasts. They return
+ * a `Relayed`, or the behaviour of the next one. Who has made one has no mail in its list: it had
+ * none, and has sent nothing else. Before a turn begins comes the loop's jump or a call, where V8
+ * ends a worker that was told to end (ACTORS-W3).
  */
 export function relayOf(mail: Mailboxes, statements: RelayStatements): string {
   const { behaviour, arrive, enter, leave, handle } = statements;
   const thread = threadOf(mail);
   const handled = `{ ${leave} return ${Relayed.handled}; }`;
-  return `const slot = ${slotIn(mail, thread.inHand)};
-    const at = ${slotWord(mail, 'slot')};
-    const payload = at + ${PAYLOAD};
+  return `const payload = ${mail.threadBlock + ThreadBlock.word.relayedFirst};
     ${arrive}
     for (;;) {
       ${beginOf(mail)}
       ${enter}
       ${handle}
-      ${header.toLow} = 0;
-      const left = ${own.relaysLeft};
-      const sequence = (${stamped(idSequenceLow)} + 1) | 0;
-      if (${own.handoff} !== ${Handoff.made} || left === 0 || sequence === 0) ${handled}
+      ${thread.relayedLow} = 0;
+      if (${own.handoff} !== ${Handoff.made} || ${own.relaysLeft} === 0) ${handled}
       ${actor.scheduled} = 0;
       let next;
       {
@@ -88,9 +79,6 @@ export function relayOf(mail: Mailboxes, statements: RelayStatements): string {
         if ((${actor.epoch} | ${actor.isNew}) !== 0) ${handled}
         next = ${actor.behaviour};
       }
-      ${stamped(idSequenceLow)} = ${header.idSequenceLow} = sequence;
-      ${header.fromLow} = low;
-      ${header.fromHigh} = high;
       if (next !== ${behaviour}) {
         ${leave}
         const other = isNested === true ? undefined : relays[next];
@@ -102,19 +90,20 @@ export function relayOf(mail: Mailboxes, statements: RelayStatements): string {
     }`;
 }
 
-/** Makes the hand-off the message in hand (HANDOFF-3), and then begins the turn of its actor. */
+/** Takes the hand-off in hand (HANDOFF-4), and then begins the turn of its actor. */
 function beginOf(mail: Mailboxes): string {
   const thread = threadOf(mail);
   return `const low = ${thread.handoffLow};
     const high = ${thread.handoffHigh};
-    const message = ${thread.handoffMessage};
+    const form = ${thread.handoffForm};
     const block = ${blockOf(mail, 'low')};
-    ${header.message} = message;
-    ${header.payloadBytes} = ${thread.handoffBytes};
-    words[payload] = ${thread.handoffFirst};
-    words[payload + 1] = ${thread.handoffSecond};
-    ${header.toHigh} = high;
-    ${header.toLow} = low;
+    ${thread.relayedFirst} = ${thread.handoffFirst};
+    ${thread.relayedSecond} = ${thread.handoffSecond};
+    ${thread.relayedForm} = form;
+    ${thread.relayedSequence} = ${stamped(idSequenceLow)} = (${stamped(idSequenceLow)} + 1) | 0;
+    ${thread.relayedFromLow} = ${stamped(fromLow)};
+    ${thread.relayedFromHigh} = ${stamped(fromHigh)};
+    ${thread.relayedLow} = low;
     ${actor.scheduled} = 1;
     ${thread.handoffLow} = 0;
     ${own.handoff} = ${Handoff.open};

@@ -7,17 +7,17 @@
  */
 import { compileRoutines, STACK_CLOSED } from '@ganglion/memory';
 import { indexOfId } from '../actor-id.js';
+import { BYTES_MASK, BYTES_SHIFT, MESSAGE_MASK } from '../form.js';
 import { Handoff } from '../handoffs.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { JUMP, PrivateBlock } from '../private-block.js';
-import { INLINE_BYTES } from '../limits.js';
 import type { Mailboxes } from '../mailbox.js';
 import { appendList, appendStack, refill, schedule } from './lists.js';
 import { actor, blockOf, header, indexIn, own, stamped, takeSlot, threadOf } from './places.js';
 import { readyText } from './ready.js';
 import type { ReadyRoutines } from './ready.js';
 
-/** Posts go to the actor `low`, `high`; `form` is from `formOf`. They return a `Posted`. */
+/** Posts go to the actor `low`, `high`, and return a `Posted`. Five arguments go in registers. */
 export interface Posts extends ReadyRoutines {
   /** Tells a message whose payload, if it has one, is in the thread's first free slot already. */
   tell(low: number, high: number, form: number): number;
@@ -41,18 +41,10 @@ export const Posted =
 const PAYLOAD = MessageSlot.offset.inline / 4;
 const TIMESTAMP = MessageSlot.offset.timestamp / 4;
 const BLOCK_WORDS = ActorBlock.size / 4;
-/** Bits of the word `message` that no posted message uses: an inline payload is of kind 0. */
-const BYTES_SHIFT = 16;
-const BYTES_MASK = 2 * INLINE_BYTES - 1;
 const { word } = ActorBlock;
 const { idNode, idSequenceLow, idSequenceHigh, fromLow, fromHigh } = MessageSlot.plain;
 const NOT_BEGUN = `return ${Posted.notBegun};`;
 const NO_ASK = `${header.askThread} = 0; ${header.askTicket} = 0; ${header.replySlot} = 0;`;
-
-/** Two words of a header as one argument: five go in registers. */
-export function formOf(message: number, payloadBytes: number): number {
-  return message | (payloadBytes << BYTES_SHIFT);
-}
 
 /** Texts by the numbers in them: an exploration makes the same threads thousands of times. */
 const texts = new Map<string, string>();
@@ -119,7 +111,7 @@ function post(mail: Mailboxes, writes: string, remote: string): string {
     ${appendList(mail, 'slot', 'slot')}
     ${own.seriesLow} = low & ${own.seriesMask};
     ${own.seriesSlot} = slot;
-    ${own.seriesWord} = form & ${~(BYTES_MASK << BYTES_SHIFT)};
+    ${own.seriesWord} = form & ${MESSAGE_MASK};
     if (${actor.scheduled} === 0) {
       ${schedule(indexIn(mail, 'low'), `return ${Posted.unscheduled};`)}
     }
@@ -203,6 +195,6 @@ function writeSlot(mail: Mailboxes): string {
     ${header.idThread} = ${mail.thread};
     ${copied.map((n) => `words[at + ${n}] = ${stamped(n)};`).join(' ')}
     ${header.toHigh} = high;
-    ${header.message} = form & ${~(BYTES_MASK << BYTES_SHIFT)};
+    ${header.message} = form & ${MESSAGE_MASK};
     ${header.payloadBytes} = (form >> ${BYTES_SHIFT}) & ${BYTES_MASK};`;
 }

@@ -7,10 +7,12 @@
  *   Its teller is that of SENDER-2; with development checks it goes through References.open.
  */
 import { ActorsError } from '../errors.js';
+import { formOf } from '../form.js';
 import { Handoff } from '../handoffs.js';
 import { MessageSlot } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import type { FieldsLayout, PlacedField } from '../message-layout.js';
+import { OUT_OF_LINE } from '../out-of-line.js';
 import { BY_REFERENCE } from '../phases.js';
 import { ActorRefObject } from '../ref-object.js';
 import type { References } from '../references.js';
@@ -18,7 +20,7 @@ import { compileIn } from './compile.js';
 import type { GeneratedMemory } from './compile.js';
 import { HANDOFF_WORDS, handOffOf } from './handoffs.js';
 import { actor, blockOf, own, slotIn, slotWord } from './places.js';
-import { finishPost, formOf, Posted } from './posts.js';
+import { finishPost, Posted } from './posts.js';
 import { joinOf, strideOf } from './series.js';
 import { GPU_REF_NAMES, WRITE } from './views.js';
 
@@ -217,7 +219,8 @@ export function fieldsTeller(
   isReply: boolean,
 ): Teller {
   const values = layout.fields.map((_, n) => `v${n}`).join(', ');
-  const to = `low, high, ${formOf(message, layout.bytes)}`;
+  const form = formOf(message, layout.bytes);
+  const to = `low, high, ${form}`;
   let post = `postTell(${to})`;
   if (layout.bytes > 0) {
     const words = wordsOf(layout);
@@ -225,8 +228,8 @@ export function fieldsTeller(
   }
   const join = `if (${own.seriesLow} === low && join(low, high, ${values}) === true) return;`;
   const isShort = !isReply && strideOf(layout) <= HANDOFF_WORDS;
-  const handOff =
-    `if (${own.handoff} === ${Handoff.open} && handOff(low, high, ${values}) === true) return;`;
+  const unlessHandedOff =
+    `if (${own.handoff} !== ${Handoff.open} || handOff(low, high, ${values}) !== true)`;
   // `tell` is small, so that V8 puts it into the handler, where the fields' object is never made.
   // Of the rest it takes in what is frequent.
   return compileIn(
@@ -237,9 +240,10 @@ export function fieldsTeller(
       ${joinOf(scope.mail, message, strideOf(layout), writesOf(layout))}
     }
     function handOff(low, high, ${values}) {
-      ${isShort ? handOffOf(scope.mail, message, layout.bytes, writesOf(layout)) : ''}
+      ${isShort ? handOffOf(scope.mail, form, writesOf(layout)) : ''}
     }
     function rest(posted, low, high, ${values}) {
+      ${OUT_OF_LINE}
       if (${own.handoff} === ${Handoff.made}) {
         mail.handoffs.close();
         ${isReply ? '' : join}
@@ -254,12 +258,11 @@ export function fieldsTeller(
     }
     function send(low, high, ${values}) {
       ${isReply ? '' : join}
-      ${isShort ? handOff : ''}
       post(low, high, ${values});
     }
     return function tell(low, high, fields) {
       ${readsOf(layout)}
-      send(low, high, ${values});
+      ${isShort ? unlessHandedOff : ''} send(low, high, ${values});
     };`,
   );
 }

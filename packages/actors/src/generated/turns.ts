@@ -7,6 +7,7 @@
  * (TURN-2). And `constants` are read before the loops: what a loop takes from a closure is known
  * too late for its accesses to be folded.
  */
+import { MESSAGE_MASK } from '../form.js';
 import { Handoff } from '../handoffs.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
@@ -144,25 +145,25 @@ export function compileTurns<S>(
   );
 }
 
-/** Statements that run the handler of the `message` of a hand-off. */
+/** Statements that run the handler for the `form` of a hand-off. */
 function relayedOf(
   scope: DispatchScope,
   messages: readonly DispatchedMessage[],
   self: SelfStatements,
 ): string {
   const index = indexIn(scope.mail, 'low');
-  const held = `${self.renew} mail.handoffs.forgetSlot();
+  const held = `${self.renew} view.at = mail.handoffs.fill();
     worker.hold(${index}, self, { result, view }, worker.reductions - 1);
     return ${Relayed.left};`;
   const cases = messages.map((message, n) =>
     message.isValue || message.isReply || message.stride > HANDOFF_WORDS
       ? ''
       : `case ${n}: { ${handleOf(scope, message, n, held)} break; }`);
-  return `switch (message) { ${cases.join('\n')} }
+  return `switch (form & ${MESSAGE_MASK}) { ${cases.join('\n')} }
     if (self.stopRequested === true) {
       self.stopRequested = false;
       ${self.leave}
-      mail.handoffs.leave(slot);
+      mail.handoffs.leave();
       worker.stop(${index});
       return ${Relayed.left};
     }`;

@@ -16,25 +16,25 @@ function paced(passMs: number) {
 
 describe('the clock of a loop', () => {
   it('ACTORS-T3: is looked at every 16 passes at most while they are short', () => {
-    const { seen, clock } = paced(0.01);
+    const { seen, clock } = paced(0.02);
     clock.look();
     for (let pass = 0; pass < 1_000; pass++) clock.pass();
     expect(seen.readings).toBeGreaterThan(1_000 / 16);
     expect(seen.readings).toBeLessThan(1_000 / 16 + 10);
   });
 
-  it('ACTORS-T3: is looked at every 64 passes while those take microseconds in all', () => {
+  it('ACTORS-T3: is looked at every 256 passes while those take microseconds in all', () => {
     const { seen, clock } = paced(0.004);
     clock.look();
-    for (let pass = 0; pass < 127; pass++) clock.pass();
-    expect(clock.untilLook).toBe(64);
-    seen.passMs = 0.01;
-    clock.pass(64);
+    for (let pass = 0; pass < 511; pass++) clock.pass();
+    expect(clock.untilLook).toBe(256);
+    seen.passMs = 0.02;
+    clock.pass(256);
     expect(clock.untilLook).toBe(16);
   });
 
   it('PACE-1: is looked at after every pass once passes are long', () => {
-    const { seen, clock } = paced(0.01);
+    const { seen, clock } = paced(0.02);
     clock.look();
     for (let pass = 0; pass < 100; pass++) clock.pass();
     seen.passMs = 0.3;
@@ -45,7 +45,7 @@ describe('the clock of a loop', () => {
   });
 
   it('ACTORS-T3: its time is the thread\'s coarse time until the loop is left', () => {
-    const { seen, thread, clock } = paced(0.01);
+    const { seen, thread, clock } = paced(0.02);
     const nowMs = clock.look();
     expect([thread.coarseMs, seen.stampedUs]).toEqual([nowMs, Math.floor(nowMs * 1_000)]);
     clock.leave();

@@ -103,13 +103,13 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
   /** Handles the hand-off of the present turn and those that follow, and ends the last turn. */
   private handOver(): void {
     const { words, mail } = this.home.thread;
-    const { own, handoffs, threadBlock } = mail;
+    const { own, handoffs, stamp, threadBlock } = mail;
     const block = mail.blocks + (words[threadBlock + handoffLow] & INDEX_MASK) * BLOCK_WORDS;
-    const most = Math.min(own[TURNS] - 1, own[BUDGET] - own[HANDLED]);
+    const most = Math.min(own[TURNS] - 1, own[BUDGET] - own[HANDLED], stamp.untilCarry);
     const isUsual = most > 0 && (words[block + EPOCH] | words[block + IS_NEW]) === 0;
-    const slot = isUsual ? handoffs.enter() : 0;
-    if (slot !== 0 && this.relay(words[block + BEHAVIOUR], most) !== Relayed.left) {
-      handoffs.leave(slot);
+    const isEntered = isUsual && handoffs.enter();
+    if (isEntered && this.relay(words[block + BEHAVIOUR], most) !== Relayed.left) {
+      handoffs.leave();
       const index = words[threadBlock + turnActor];
       mail.reschedule(index, mail.blocks + index * BLOCK_WORDS);
     }
@@ -177,7 +177,7 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
     const { words, mail } = thread;
     if ((words[mail.threadBlock + turnSequence] & 1) === 0) throw error;
     mail.handoffs.close();
-    mail.handoffs.forgetSlot();
+    mail.handoffs.fill();
     const index = words[mail.threadBlock + turnActor];
     const slot = words[mail.threadBlock + inHand];
     this.compiled[words[thread.blockOf(index) + BEHAVIOUR]]?.abort();

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { actor } from './behaviour.js';
 import { group } from './group.js';
 import type { ActorGroup } from './group.js';
-import { reply, u32 } from './kinds.js';
+import { ref, reply, u32, value } from './kinds.js';
 import { exitSignal } from './phases.js';
 import type { ActorRefObject } from './ref-object.js';
 import { steppedSystem } from './testing/index.js';
@@ -18,6 +18,28 @@ const Counter = actor('file:///counter.js', 'Counter', {
     get: (self, message) => message.reply(self.state.count),
   },
 });
+
+const absorb = reply(value<string>(), u32);
+/** Its text shows the order in which parts came together. */
+const Part = actor('file:///part.js', 'Part', {
+  init: (_self, text: string) => text,
+  messages: {
+    absorb, pass: reply({ to: ref<{ absorb: typeof absorb }>() }, u32), get: reply(value<string>()),
+  },
+  receive: {
+    absorb: (self, message) => {
+      self.state = `(${self.state}${message.value})`;
+      message.reply(0);
+    },
+    pass: async (self, message) => message.reply(await message.to.ask.absorb(self.state)),
+    get: (self, message) => message.reply(self.state),
+  },
+});
+
+function parts(texts: string) {
+  const system = steppedSystem({ behaviours: [Part] });
+  return { system, all: group([...texts].map((text, n) => system.spawn(n % 2, Part, text))) };
+}
 
 function counters(count: number): {
   readonly system: SteppedSystem;
@@ -89,4 +111,28 @@ test.each(refused)('ACTORS_OPTION_INVALID: %s', async (text, options) => {
   await expect(all.gather((member) => member.ask.get(), options)).rejects.toEqual(
     expect.objectContaining({ code: 'ACTORS_OPTION_INVALID', message: text }),
   );
+});
+
+test.each([
+  ['a', 'a'],
+  ['ab', '(ab)'],
+  ['abcde', '(((ab)(cd))e)'],
+  ['abcdefg', '(((ab)(cd))((ef)g))'],
+])('GROUP-3: the members %s reduce among themselves to %s', async (texts, expected) => {
+  for (const atOnce of [1, 256]) {
+    const { system, all } = parts(texts);
+    const reduced = all.treeReduce((into, from) => from.ask.pass({ to: into }), { atOnce });
+    const root = await settled(system, reduced);
+    expect([root, await settled(system, root.ask.get())]).toEqual([all.members[0], expected]);
+  }
+});
+
+test('GROUP-3: no round follows one that has failed, and no members are refused', async () => {
+  const { system, all } = parts('abcd');
+  const reduced = all.treeReduce((into, from) =>
+    (into === all.members[0] ? Promise.reject(new Error('no')) : from.ask.pass({ to: into })));
+  await Promise.all([expect(reduced).rejects.toThrow('no'), settled(system, Promise.resolve())]);
+  const texts = await settled(system, all.gather((member) => member.ask.get()));
+  expect(texts).toEqual(['a', 'b', '(cd)', 'd']);
+  await expect(all.slice(0, 0).treeReduce(Promise.resolve)).rejects.toThrow('nothing to reduce');
 });

@@ -4,6 +4,7 @@
  * GROUP-1: results and failures are in the order of the members (rank), whatever the order of the
  *   replies; so a reduce of the same replies has the same result every time.
  * GROUP-2: of a gather at most `atOnce` asks wait at a time, and it settles when none does.
+ * GROUP-3: the tree of a reduction is binomial, and depends on the number of members alone.
  */
 import type { ActorRef } from './contract/ref.js';
 import { ActorsError } from './errors.js';
@@ -23,6 +24,9 @@ export interface BroadcastFailure {
   readonly rank: number;
   readonly error: ActorsError;
 }
+
+/** One edge of `treeReduce`. */
+export type Merge<P> = (into: ActorRef<P>, from: ActorRef<P>) => Promise<unknown>;
 
 /** Actors in an order; the place of a member is its rank. */
 export interface ActorGroup<P> {
@@ -46,6 +50,15 @@ export interface ActorGroup<P> {
     initial: R,
     options?: GatherOptions,
   ): Promise<R>;
+  /**
+   * Has the members reduce what they hold among themselves, in ⌈log₂ n⌉ rounds, and resolves with
+   * the one of rank 0, who then has the result. `merge` asks `from` to pass its part to `into`, and
+   * settles when that has it: no part comes to the caller. In round k, from 0, each multiple of
+   * 2^(k+1) takes in the rank 2^k above it, so merging need be associative but not commutative.
+   * Rejects as `gather` does, after the round of the first failure.
+   * @throws ActorsError ACTORS_OPTION_INVALID, also for a group without members
+   */
+  treeReduce(merge: Merge<P>, options?: GatherOptions): Promise<ActorRef<P>>;
 }
 
 /** The members as one; a copy of the list is kept. */
@@ -68,6 +81,7 @@ export function group<P>(refs: readonly ActorRef<P>[]): ActorGroup<P> {
         sum = combine(sum, result, rank);
       return sum;
     },
+    treeReduce: (merge: Merge<P>, options?: GatherOptions) => treeReduce(members, merge, options),
   });
 }
 
@@ -109,6 +123,23 @@ async function gather<P, T>(
     if (result.status === 'rejected') throw result.reason;
     return result.value;
   });
+}
+
+async function treeReduce<P>(
+  members: readonly ActorRef<P>[],
+  merge: Merge<P>,
+  options: GatherOptions = {},
+): Promise<ActorRef<P>> {
+  const resolved = resolveGatherOptions(options);
+  if (members.length === 0)
+    throw new ActorsError('ACTORS_OPTION_INVALID', 'a group without members has nothing to reduce');
+  let holders = members;
+  while (holders.length > 1) {
+    const [takers, givers] = [0, 1].map((parity) => holders.filter((_, n) => n % 2 === parity));
+    await gather(givers, (giver, n) => merge(takers[n], giver), resolved);
+    holders = takers;
+  }
+  return holders[0];
 }
 
 function resolveGatherOptions(options: GatherOptions): Required<GatherOptions> {

@@ -28,7 +28,7 @@ export type { KeyedBehaviour, Sharded, ShardedOptions } from './contract.js';
 
 // Groups
 export { gatherDefaults, group } from './group.js';
-export type { ActorGroup, BroadcastFailure, GatherOptions } from './group.js';
+export type { ActorGroup, BroadcastFailure, GatherOptions, Merge } from './group.js';
 
 // Types and errors
 export { ActorsError } from './errors.js';

@@ -1,11 +1,14 @@
 import { describe, expect, test } from 'vitest';
+import { indexOfId } from './actor-id.js';
 import { actor } from './behaviour.js';
 import type { BufferKeeper } from './contract/buffers.js';
 import { settled } from './fixtures/near-node.js';
 import { filled, inUse, Scale, Shelf, sumOf } from './fixtures/porters.js';
 import { buffer, reply } from './kinds.js';
+import { ZeroCopyPayload } from './layouts.js';
 import { steppedSystem } from './testing/stepped.js';
-import type { SteppedOptions } from './testing/stepped.js';
+import type { SteppedOptions, SteppedSystem } from './testing/stepped.js';
+import { blockIn } from './value-message.js';
 
 const coded = (code: string): Error => expect.objectContaining({ code });
 
@@ -32,6 +35,16 @@ async function stage(options: Partial<SteppedOptions> = {}) {
   return { system, near, far, shelf, expectNothingLeft };
 }
 
+/** The indices of the living actors that payloads name, in order; 0 for a thread. */
+function owners({ main, memory: { slots } }: SteppedSystem): number[] {
+  const { ownerLow, ownerHigh } = ZeroCopyPayload.plain;
+  const all = Array.from({ length: slots.count }, (_, n) => n + 1);
+  return all.filter((slot) => slots.isTaken(slot) && blockIn(main, slot) !== 0).map((slot) => {
+    const [low, high] = [ownerLow, ownerHigh].map((n) => main.words[main.payloadWord(slot) + n]);
+    return low === 0 || main.isAlive(low, high) ? indexOfId(low) : -1;
+  }).toSorted((a, b) => a - b);
+}
+
 describe.each(['development', 'off'] as const)('with checks %s, a buffer', (checks) => {
   test.each([1, 2 ** 20])('of %i bytes is moved, and not copied', async (size) => {
     const { system, far, expectNothingLeft } = await stage({ checks });
@@ -43,6 +56,25 @@ describe.each(['development', 'off'] as const)('with checks %s, a buffer', (chec
     block.free();
     expect(await settled(system, asked)).toBe(at);
     await expectNothingLeft();
+  });
+
+  test('names its one owner wherever it goes', async () => {
+    const { system, near, far, shelf } = await stage({ checks });
+    const [nearId, farId, shelfId] = [near, far, shelf].map(({ id }) => id.index);
+    const block = filled(system, 10, 1);
+    expect(owners(system)).toEqual([0]);
+    near.tell.double({ to: far, block });
+    expect(owners(system)).toEqual([nearId]);
+    system.step(0);
+    expect(owners(system)).toEqual([farId]);
+    await system.settle();
+    shelf.tell.keep({ block: filled(system, 10, 1) });
+    shelf.tell.make({ sizeBytes: 1 });
+    await system.settle();
+    expect(owners(system)).toEqual([shelfId, shelfId]);
+    shelf.tell.lend({ to: far });
+    system.step(0);
+    expect(owners(system)).toEqual([farId, farId, shelfId, shelfId]);
   });
 
   test('is changed and passed on', async () => {

@@ -13,7 +13,8 @@ import type { OwnedBuffer } from './contract/buffers.js';
 import { ActorsError } from './errors.js';
 import { isThenable } from './generated/dispatch.js';
 import type { Opener } from './generated/senders.js';
-import { MessageSlot } from './layouts.js';
+import { ActorBlock, MessageSlot } from './layouts.js';
+import { nameOwner } from './payload-owner.js';
 import { requireSynchronous, withBytes } from './scoped-bytes.js';
 import type { ActorThread } from './thread.js';
 import { blockIn, nameBlock, payloadBytes, takeBlock } from './value-message.js';
@@ -225,9 +226,21 @@ export class ThreadBuffers {
   }
 
   #enter(owner: Owner, slot: number): BufferHandle {
+    if (owner !== -slot) this.#name(owner, slot);
     const handle = new BufferHandle(this.#thread, owner, slot);
     this.#owned.set(owner, (this.#owned.get(owner) ?? new Map()).set(slot, handle));
     return handle;
+  }
+
+  /** What is part of a message belongs to the message's target. */
+  #name(owner: Owner, slot: number): void {
+    const { words, mail } = this.#thread;
+    const at = mail.slotBase + slot * SLOT_WORDS;
+    if (owner === THREAD_OWNER) return nameOwner(words, at, 0, 0);
+    const id = owner > 0
+      ? this.#thread.blockOf(owner) + ActorBlock.plain.idLow
+      : mail.slotBase - owner * SLOT_WORDS + MessageSlot.plain.toLow;
+    nameOwner(words, at, words[id], words[id + 1]);
   }
 
   #endAll(owner: Owner, fate: string): void {

@@ -42,12 +42,13 @@ export const MessageSlot = struct(320, {
   inline: ['u8', 256],
 });
 
-/** Payload of kind `zero_copy`: a block of the shared heap; the message owns it. */
+/** Payload of kind `zero_copy`: a block of the shared heap, which ends with its slot. */
 export const ZeroCopyPayload = struct(32, {
   pointer: 'u32',
   generation: 'u32',
   length: 'u32',
   reserved: 'u32',
+  /** The actor that has it or that it is sent to; 0 = a thread, or the asker of a reply. */
   ownerLow: 'u32',
   ownerHigh: 'u32',
   reservedTail: ['u32', 2],

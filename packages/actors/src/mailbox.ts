@@ -32,6 +32,7 @@ import { hasEnded, mailboxFull, slotsExhausted } from './mailbox-errors.js';
 import { PrivateBlock } from './private-block.js';
 import type { SystemMemory } from './memory.js';
 import { Notices } from './notices.js';
+import { address } from './payload-owner.js';
 import { RunQueue } from './run-queue.js';
 import type { WorkerQueue } from './run-queue.js';
 import { hasFollowers } from './series.js';
@@ -186,7 +187,7 @@ export class Mailboxes {
     const block = this.blocks + index * BLOCK_WORDS;
     if (words[block + OWNER] !== this.thread) return this.sendRemote(low, index, block, slot);
     if (words[block + REMOTE_STACK] !== 0) this.refill(block);
-    words[this.slotBase + slot * SLOT_WORDS + TO_LOW] = low;
+    address(words, this.slotBase + slot * SLOT_WORDS, low);
     words[this.slotBase + slot * SLOT_WORDS + NEXT] = 0;
     const tail = words[block + TAIL];
     if (tail === 0) words[block + HEAD] = slot;
@@ -212,7 +213,7 @@ export class Mailboxes {
   /** `send` for who has a credit of the remote end and is within SENDING-1, which this ends. */
   sendRemote(low: number, index: number, block: number, slot: number): boolean {
     this.notices.carry(slot);
-    this.words[this.slotBase + slot * SLOT_WORDS + TO_LOW] = low;
+    address(this.words, this.slotBase + slot * SLOT_WORDS, low);
     const below = this.slotStacks.offer(block + REMOTE_STACK, slot);
     if (below === STACK_CLOSED) {
       this.words[this.slotBase + slot * SLOT_WORDS + TO_LOW] = 0;

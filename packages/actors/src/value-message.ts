@@ -6,6 +6,7 @@ import type { EncodedParts } from '@ganglion/runtime/contract';
 import { ActorsError, textOf } from './errors.js';
 import { MessageSlot, ZeroCopyPayload } from './layouts.js';
 import { INLINE_BYTES } from './limits.js';
+import { nameOwner } from './payload-owner.js';
 import { BY_REFERENCE, HOLDS_REFS, payloadKind, PayloadKind } from './phases.js';
 import type { ActorThread } from './thread.js';
 
@@ -85,6 +86,7 @@ export function nameBlock(thread: ActorThread, slot: number, block: number, byte
   words[payload + pointer] = block;
   words[payload + generation] = heap.generation(block);
   words[payload + LENGTH] = bytes;
+  nameOwner(words, payload - INLINE_WORD, 0, 0);
   words[payload - INLINE_WORD + PAYLOAD_BYTES] = bytes;
   words[payload - INLINE_WORD + MESSAGE] |= IN_BLOCK;
 }

@@ -1,6 +1,7 @@
 // KERNELS-H1, NUMERICS-N6: however an operation is cut and on however many lanes it runs, its bits
 // are the same; a call that is interrupted returns in time.
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <tuple>
 
@@ -20,8 +21,8 @@ constexpr std::chrono::milliseconds kLateMost{2000};
 #else
 constexpr std::chrono::milliseconds kLateMost{100};
 #endif
-// A kernel that does not poll is late in every call, a thread that was held up in one.
-constexpr int kCallsMost = 5;
+// The median of so many calls counts: the machine holds a thread up now and then.
+constexpr size_t kCalls = 5;
 
 // A program with every operation, and memory for it.
 class Everything {
@@ -293,12 +294,14 @@ void interrupts(const Level& level, int lanes, const ProgramWords& program, size
   useMemory(engine, memory);
   Message message;
   const std::vector<int32_t> words = program.words();
-  Clock::duration late = kLateMost;
-  for (int calls = 0; calls < kCallsMost && late >= kLateMost; calls++) {
+  std::array<Clock::duration, kCalls> lates;
+  for (Clock::duration& late : lates) {
     alarm.at = Clock::now() + std::chrono::milliseconds(10);
     CHECK(run(&engine, words.data(), words.size(), &message) == Outcome::interrupted);
     late = Clock::now() - alarm.at;
   }
+  std::sort(lates.begin(), lates.end());
+  const Clock::duration late = lates[kCalls / 2];
   if (!CHECK(late < kLateMost)) {
     printf("  %s, %d lanes, a program of %zu words: %.0f ms\n", level.name, lanes, words.size(),
            std::chrono::duration<double, std::milli>(late).count());

@@ -127,12 +127,14 @@ test.each([
   }
 });
 
-test('GROUP-3: no round follows one that has failed, and no members are refused', async () => {
+test('GROUP-3: no round follows one that has failed; none and doubles are refused', async () => {
   const { system, all } = parts('abcd');
   const reduced = all.treeReduce((into, from) =>
     (into === all.members[0] ? Promise.reject(new Error('no')) : from.ask.pass({ to: into })));
   await Promise.all([expect(reduced).rejects.toThrow('no'), settled(system, Promise.resolve())]);
   const texts = await settled(system, all.gather((member) => member.ask.get()));
   expect(texts).toEqual(['a', 'b', '(cd)', 'd']);
-  await expect(all.slice(0, 0).treeReduce(Promise.resolve)).rejects.toThrow('nothing to reduce');
+  await expect(all.slice(0, 0).treeReduce(Promise.resolve)).rejects.toThrow('needs members');
+  const doubled = group([...all.members, system.on(1, all.members[2])]);
+  await expect(doubled.treeReduce(Promise.resolve)).rejects.toThrow('each of them once');
 });

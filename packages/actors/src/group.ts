@@ -55,8 +55,8 @@ export interface ActorGroup<P> {
    * the one of rank 0, who then has the result. `merge` asks `from` to pass its part to `into`, and
    * settles when that has it: no part comes to the caller. In round k, from 0, each multiple of
    * 2^(k+1) takes in the rank 2^k above it, so merging need be associative but not commutative.
-   * Rejects as `gather` does, after the round of the first failure.
-   * @throws ActorsError ACTORS_OPTION_INVALID, also for a group without members
+   * Rejects as `gather` does, after the round of the first failure; what was merged stays so.
+   * @throws ActorsError ACTORS_OPTION_INVALID, also without members or with one of them twice
    */
   treeReduce(merge: Merge<P>, options?: GatherOptions): Promise<ActorRef<P>>;
 }
@@ -131,8 +131,11 @@ async function treeReduce<P>(
   options: GatherOptions = {},
 ): Promise<ActorRef<P>> {
   const resolved = resolveGatherOptions(options);
-  if (members.length === 0)
-    throw new ActorsError('ACTORS_OPTION_INVALID', 'a group without members has nothing to reduce');
+  const distinct = new Set(members.map(({ id }) => `${id.node} ${id.index} ${id.generation}`));
+  if (members.length === 0 || distinct.size < members.length) {
+    const text = 'a reduction along a tree needs members, and each of them once';
+    throw new ActorsError('ACTORS_OPTION_INVALID', text);
+  }
   let holders = members;
   while (holders.length > 1) {
     const [takers, givers] = [0, 1].map((parity) => holders.filter((_, n) => n % 2 === parity));

@@ -5,12 +5,13 @@ import type { ActorRef } from './contract/ref.js';
 import { countDeadLetters } from './dead-letters.js';
 import { BEHAVIOURS, next, seen, Sender, Taker, upTo, usage } from './fixtures/series.js';
 import { f64, reply, u32 } from './kinds.js';
-import { ActorBlock, MessageSlot } from './layouts.js';
+import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import { waitingFor } from './mail-account.js';
 import { Phase, Signal } from './phases.js';
 import { steppedSystem } from './testing/index.js';
 import type { SteppedSystem } from './testing/index.js';
 import type { ActorThread } from './thread.js';
+import { SlotSurvey } from './worker/slot-survey.js';
 
 type Outcome = void | Promise<void> | Generator<number, void>;
 interface Self {
@@ -119,6 +120,24 @@ test.each([0, 2 ** 32 - 3])('ACTORS-I2: hand-offs have senders, and ids after %d
   expect(system.step(0)).toBe(5);
   expect(seen).toEqual(all.map((to, n) => [n + 1, all[n - 1]?.id.index ?? 0, to.id.index]));
   expect(system.workers[0].scheduler.turns.relays).toHaveLength(2);
+});
+
+test('SURVEY-3: the slot that a dead worker had in hand may be that of hand-offs', async () => {
+  const system = steppedSystem({ behaviours: [Shared, Isolate] });
+  const [first, second] = await members(system);
+  const [{ thread: living }, { thread: dead }] = system.workers;
+  const { inHand, turnSequence } = ThreadBlock.word;
+  handle = (_, read) => {
+    if (read() === 0) return second.tell.short({ n: 1 });
+    dead.words[dead.mail.threadBlock + inHand] = living.words[living.mail.threadBlock + inHand];
+    dead.words[dead.mail.threadBlock + turnSequence] |= 1;
+    const survey = new SlotSurvey(dead);
+    survey.begin();
+    return void seen.push([...survey.end().empty]);
+  };
+  first.tell.short({ n: 0 });
+  system.step(0);
+  expect([seen, system.workers[0].scheduler.turns.relays.length]).toEqual([[[]], 1]);
 });
 
 /** Runs the task in a turn that may make a hand-off to a taker. */

@@ -19,6 +19,7 @@ import { indexOfId } from './actor-id.js';
 import { BYTES_MASK, BYTES_SHIFT, MESSAGE_MASK } from './form.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import type { Mailboxes } from './mailbox.js';
+import { FOR_HANDOFFS } from './phases.js';
 import { PrivateBlock } from './private-block.js';
 
 /** The word `handoff` of the private block: whether the present turn may make one, or has. */
@@ -62,6 +63,7 @@ export class Handoffs {
     const { words, slots, slotBase, stamp, threadBlock } = this.mail;
     const slot = slots.take();
     assert.ok(slot !== 0, 'a hand-off has a free slot (HANDOFF-2)');
+    words[slotBase + slot * SLOT_WORDS + message] = FOR_HANDOFFS;
     stamp.copy(slotBase + slot * SLOT_WORDS);
     words[threadBlock + inHand] = slot;
     if (slots.stock() !== 0) return true;
@@ -71,9 +73,11 @@ export class Handoffs {
 
   /** Gives back that slot: the last hand-off is handled. */
   leave(): void {
-    const { words, threadBlock } = this.mail;
+    const { words, slotBase, threadBlock } = this.mail;
+    const slot = words[threadBlock + inHand];
     words[threadBlock + relayedLow] = 0;
-    this.mail.release(words[threadBlock + inHand]);
+    words[slotBase + slot * SLOT_WORDS + message] = 0;
+    this.mail.release(slot);
   }
 
   /** Writes the hand-off in hand, if there is one, to that slot. Returns its payload's word. */
@@ -92,7 +96,10 @@ export class Handoffs {
     return at + PAYLOAD;
   }
 
-  /** Successor only, before it looks for slots: a hand-off that has become more is none. */
+  /**
+   * Successor only, before it looks for slots: forgets a hand-off that is in hand or queued
+   * already, and makes a message of the one in hand.
+   */
   succeed(): void {
     const { words, slotBase, threadBlock } = this.mail;
     const low = words[threadBlock + handoffLow];

@@ -48,7 +48,7 @@ export const ZeroCopyPayload = struct(32, {
   generation: 'u32',
   length: 'u32',
   reserved: 'u32',
-  /** The actor that has it or that it is sent to; 0 = a thread, or the asker of a reply. */
+  /** The actor that has it or that it is sent to; 0 = a thread, a timer or an asker. */
   ownerLow: 'u32',
   ownerHigh: 'u32',
   reservedTail: ['u32', 2],
@@ -159,7 +159,9 @@ export const ThreadBlock = struct(320, {
    * it is on no line that senders write.
    */
   stealRequest: 'i32',
-  reservedRequest: ['u8', 60],
+  /** 1 when the watchdog has found the worker in a turn, until it looks at its clock (PACE-2). */
+  isLookDue: 'i32',
+  reservedRequest: ['u8', 56],
   /** Runnable actors at the last pass of the loop. Idle workers read it. */
   runnable: 'i32',
   reservedRunnable: ['u8', 60],
@@ -190,7 +192,7 @@ export const ThreadBlock = struct(320, {
   sendActor: 'i32',
   /** The slot that is being sent, or 0. */
   sendSlot: 'i32',
-  /** The message of the present turn. */
+  /** The message of the present turn; of a hand-off, the slot that it may need. */
   inHand: 'i32',
   /** The slot that is being given back, or 0. */
   releasing: 'i32',

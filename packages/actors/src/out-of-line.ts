@@ -11,8 +11,10 @@ const CALL_BYTES = 3;
 export const OUT_OF_LINE: string =
   `if (this === 0) { ${'this();'.repeat(INLINED_BYTES_MAX / CALL_BYTES + 1)} }`;
 
+type Rare = (first: never, second: never) => unknown;
+
 /** The function, as such a one. */
-export const outOfLine = new Function(
-  'rare',
-  `'use strict'; return function (first, second) { ${OUT_OF_LINE} return rare(first, second); };`,
-) as <F extends (first: never, second: never) => unknown>(rare: F) => F;
+export function outOfLine<F extends Rare>(rare: F): F {
+  const text = `'use strict'; return function (a, b) { ${OUT_OF_LINE} return rare(a, b); };`;
+  return new Function('rare', text)(rare) as F;
+}

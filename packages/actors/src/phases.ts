@@ -36,6 +36,9 @@ export const TIMER_MESSAGE: number = 2 ** 30;
 /** The index of a returned letter among the messages of any behaviour (returned-letters.ts). */
 export const RETURNED_MESSAGE: number = 2 ** 16 - 1;
 
+/** The word `message` of the empty slot that a worker has in hand for hand-offs (HANDOFF-4). */
+export const FOR_HANDOFFS: number = 2 ** 16 - 2;
+
 /** The payload kind in a message's word. */
 export function payloadKind(header: number): number {
   return (header >>> 16) & 3;

@@ -22,6 +22,7 @@ const THREAD_WORDS = ThreadBlock.size / 4;
 const SEQUENCE = ThreadBlock.word.turnSequence;
 const SLEEPING = ThreadBlock.word.sleeping;
 const ACTOR = ThreadBlock.word.turnActor;
+const IS_LOOK_DUE = ThreadBlock.word.isLookDue;
 const NATIVE = ThreadBlock.word.inNative;
 
 /** What the watchdog needs. */
@@ -101,7 +102,10 @@ export class Watchdog {
       const at = threads + worker * THREAD_WORDS;
       const sequence = Atomics.load(words, at + SEQUENCE);
       const inTurn = (sequence & 1) !== 0;
-      if (inTurn) turns.spent(Atomics.load(words, at + ACTOR), sinceLookMs);
+      if (inTurn) {
+        turns.spent(Atomics.load(words, at + ACTOR), sinceLookMs);
+        Atomics.store(words, at + IS_LOOK_DUE, 1);
+      }
       const seen = this.#seen[worker];
       if (seen === undefined || seen.sequence !== sequence) {
         this.#seen[worker] = {

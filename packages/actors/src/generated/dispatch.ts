@@ -3,7 +3,7 @@
  *
  * TURN-1 (ACTORS-W1): the thread's block names the message in hand before that leaves its list, and
  *   a handled message has no target before its slot is released. So a successor knows what was
- *   handled, what was in hand and what was not.
+ *   handled, what was in hand and what was not. For hand-offs, see HANDOFF-4.
  * TURN-2: a view is used again and again, unless its handler returned a promise or a generator:
  *   then its activation holds the view, and the next message gets another (ACTORS-O8). A view that
  *   can reply is pointed at slot 0, where nobody asks, before its request's slot is released. So a

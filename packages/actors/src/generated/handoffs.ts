@@ -71,7 +71,8 @@ export function relayOf(mail: Mailboxes, statements: RelayStatements): string {
       ${enter}
       ${handle}
       ${thread.relayedLow} = 0;
-      if (${own.handoff} !== ${Handoff.made} || ${own.relaysLeft} === 0) ${handled}
+      if (${own.handoff} !== ${Handoff.made} || ${own.relaysLeft} === 0 ||
+        ${thread.isLookDue} !== 0) ${handled}
       ${actor.scheduled} = 0;
       let next;
       {

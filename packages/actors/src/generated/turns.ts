@@ -232,10 +232,11 @@ function endOf({ threadBlock }: Mailboxes): string {
  * then costs one direct call a round.
  */
 function nextOf(mail: Mailboxes, behaviour: number): string {
+  const { isLookDue, stealRequest } = threadOf(mail);
   return `const position = ${own.frontHead};
     const turns = (${own.turns} - 1) | 0;
     if (position === ${own.frontTail} || ${own.frontLimit} === 0 || turns <= 0 ||
-      ${own.handled} >= ${own.budget} || ${threadOf(mail).stealRequest} !== 0) return ${NOBODY};
+      ${own.handled} >= ${own.budget} || (${stealRequest} | ${isLookDue}) !== 0) return ${NOBODY};
     index = ${indexIn(mail, frontAt('position'))};
     const block = ${blockOf(mail, 'index')};
     if (${actor.owner} !== ${mail.thread} || ${actor.phase} !== ${Phase.running} ||

@@ -3,18 +3,16 @@
  * look costs as much as a short turn (ACTORS-T3).
  *
  * PACE-1: after a pass, or some, of more than LOOK_MS in all, every pass has a look again.
+ * PACE-2 (ACTORS-T2): a turn in which the watchdog finds the worker is followed by a look. So turns
+ *   that become slow all at once go unnoticed for one of its intervals, not for so many passes.
  */
 import type { Clock } from '@ganglion/runtime/contract';
-import { MAILBOX_CAPACITY } from '../limits.js';
 import type { Stamp } from '../stamp.js';
 
 const LOOK_MS = 0.2;
 const PASSES_PER_LOOK_MAX = 16;
-/**
- * Looks that follow each other this closely are up to a tenth of the time: there are fewer. Such
- * passes are single messages, and as many as one turn takes from a full mailbox without a look.
- */
-const DENSE = { withinMs: 0.016, passesMax: MAILBOX_CAPACITY } as const;
+/** Looks that follow each other this closely are up to a tenth of the time: there are fewer. */
+const DENSE = { withinMs: 0.016, passesMax: 256 } as const;
 const MICROSECONDS = 1_000;
 
 /** What of a thread the clock reads and sets. */

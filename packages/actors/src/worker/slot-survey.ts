@@ -6,12 +6,14 @@
  *   turn; a reply's in its request, an inbox. So one that no place shows in both looks, and that is
  *   the same message, is in none: whoever had it has died.
  * SURVEY-3: a slot without a target that is not this thread's may be one that it was giving back:
- *   its block names that, and so does a turn (TURN-1). Not if another has made a buffer of it.
+ *   its block names that, and so does a turn (TURN-1). Not if another has made a buffer of it, or
+ *   has it in hand for hand-offs.
  * SURVEY-2 (MAILBOX-6): with a target it is a whole message that was not handled: of a stack that
  *   was being turned round, or about to be linked. Without it is empty.
  */
 import { indexOfId } from '../actor-id.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
+import { FOR_HANDOFFS } from '../phases.js';
 import type { ActorThread } from '../thread.js';
 import { IN_BLOCK } from '../value-message.js';
 
@@ -131,7 +133,8 @@ export class SlotSurvey {
     const words = this.#words;
     const at = mail.threadBlock;
     if (memory.slots.holder(slot) === index) return true;
-    if (words[this.#base + slot * SLOT_WORDS + message] === IN_BLOCK) return false;
+    const use = words[this.#base + slot * SLOT_WORDS + message];
+    if (use === IN_BLOCK || use === FOR_HANDOFFS) return false;
     if (words[at + ThreadBlock.word.releasing] === slot) return true;
     const inTurn = (words[at + ThreadBlock.word.turnSequence] & 1) !== 0;
     return inTurn && words[at + ThreadBlock.word.inHand] === slot;

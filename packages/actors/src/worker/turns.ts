@@ -28,7 +28,7 @@ const INDEX_MASK = 2 ** 20 - 1;
 const { idLow: ID_LOW, idHigh: ID_HIGH, owner: OWNER, phase: PHASE } = ActorBlock.word;
 const { activation: ACTIVATION, behaviour: BEHAVIOUR, epoch: EPOCH } = ActorBlock.plain;
 const { isNew: IS_NEW } = ActorBlock.plain;
-const { handoffLow, inHand, stealRequest, turnActor, turnSequence } = ThreadBlock.word;
+const { handoffLow, inHand, isLookDue, stealRequest, turnActor, turnSequence } = ThreadBlock.word;
 const { budget: BUDGET, handled: HANDLED, ready: READY, turns: TURNS } = PrivateBlock.plain;
 const { relaysLeft: RELAYS_LEFT } = PrivateBlock.plain;
 const BUDGET_MAX = 2 ** 30;
@@ -40,7 +40,8 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
   readonly relays: (Relay | undefined)[] = [];
   /**
    * Runs at most `count` turns, while actors are runnable and fewer than `budget` messages are
-   * handled. Returns how many. Stale entries of the queue do nothing (SCHEDULER-1).
+   * handled. Returns how many, or `count` if a look at the clock is due (PACE-2). Stale entries of
+   * the queue do nothing (SCHEDULER-1).
    */
   readonly run: (count: number, budget: number) => number;
   private readonly home: WorkerHome;
@@ -76,6 +77,9 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
           this.failed(error);
         }
         if (words[threadBlock + stealRequest] !== 0) stealing.answer();
+        if (words[threadBlock + isLookDue] === 0) continue;
+        words[threadBlock + isLookDue] = 0;
+        return count;
       }
       return count - own[TURNS];
     };
@@ -106,7 +110,8 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
     const { own, handoffs, stamp, threadBlock } = mail;
     const block = mail.blocks + (words[threadBlock + handoffLow] & INDEX_MASK) * BLOCK_WORDS;
     const most = Math.min(own[TURNS] - 1, own[BUDGET] - own[HANDLED], stamp.untilCarry);
-    const isUsual = most > 0 && (words[block + EPOCH] | words[block + IS_NEW]) === 0;
+    const isUsual = most > 0 &&
+      (words[block + EPOCH] | words[block + IS_NEW] | words[threadBlock + isLookDue]) === 0;
     const isEntered = isUsual && handoffs.enter();
     if (isEntered && this.relay(words[block + BEHAVIOUR], most) !== Relayed.left) {
       handoffs.leave();

@@ -5,6 +5,7 @@ import { f64, ref, u32 } from '../kinds.js';
 import { steppedSystem } from '../testing/index.js';
 
 let onHop: (n: number) => void;
+const ignore = (): void => undefined;
 
 /** `long` is too long for a hand-off. */
 const hops = { short: { n: u32 }, long: { n: u32, filler: f64 } };
@@ -33,7 +34,6 @@ test.each(['short', 'long'] as const)(
     other.tell.link({ next: one });
     await system.settle();
     const [{ thread, scheduler }] = system.workers;
-    const ignore = (): void => undefined;
     const watchdog = new Watchdog({
       ...system.time, words: thread.words, threads: thread.mail.threadBlock, workers: 1,
       turnReportMs: 20, turnLimitMs: 100, turns: { seen: ignore, spent: ignore },

@@ -29,7 +29,9 @@ function unlessRefused(error) {
   if (!(error instanceof DistributionError)) report('defect', { text: error.stack });
 }
 
-async function write(log, name, timers) {
+/** Faults wait for the writes of all nodes. So none comes before the cluster can bear it. */
+async function write(member, log, name, timers) {
+  while (member.lossesMax === 0) await timers.sleep(TURN_MS);
   for (let count = 0; ; count += 1) {
     const command = `${name} ${count}`;
     log.propose(Buffer.from(command))
@@ -64,7 +66,7 @@ export const place = cluster(import.meta.url, 'place', async (components) => {
     timings: swimPresets.local,
   });
   const log = topic(member.consensus, 'chaos');
-  void write(log, name, timers);
+  void write(member, log, name, timers);
   read(log).catch(unlessRefused);
   return seatIn(member, components);
 });

@@ -123,7 +123,8 @@ test.each([
     const { system, all } = parts(texts);
     const reduced = all.treeReduce((into, from) => from.ask.pass({ to: into }), { atOnce });
     const root = await settled(system, reduced);
-    expect([root, await settled(system, root.ask.get())]).toEqual([all.members[0], expected]);
+    expect(all.members.indexOf(root)).toBe(0);
+    expect(await settled(system, root.ask.get())).toBe(expected);
   }
 });
 

@@ -77,6 +77,9 @@ describe('a worker that dies', () => {
     const [ledger, far] = [tree.ref('ledger'), tree.ref('far')];
     for (const kept of [ledger, far]) kept.tell.enter('one');
     const waits = tree.ref('waits').ask.wait({ timeoutMs: LONG_MS });
+    // A new actor runs before the others (RUN-QUEUE-1): the killer could overtake this ask.
+    await expect.poll(() => system.inspectActor(tree.ref('waits')).mailbox, { timeout: LONG_MS })
+      .toBe(0);
     expect(await ledger.ask.read()).toEqual(['one']);
     const dying = tree.ref('killer').ask.spin({ timeoutMs: LONG_MS });
     ledger.tell.enter('two');

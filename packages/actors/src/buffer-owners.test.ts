@@ -5,6 +5,7 @@ import type { BufferKeeper, OwnedBuffer } from './contract/buffers.js';
 import { settled } from './fixtures/near-node.js';
 import { filled, inUse, Shelf } from './fixtures/porters.js';
 import { buffer } from './kinds.js';
+import { ThreadBlock } from './layouts.js';
 import { child, supervisor } from './supervisor-spec.js';
 import { steppedSystem } from './testing/stepped.js';
 import { SlotSurvey } from './worker/slot-survey.js';
@@ -61,25 +62,35 @@ test.each(['throws', 'rejects'])('LIVES-4: an init that %s gives the next nothin
 test.each([
   ['a buffer', 2], ['reserved for a reply', 1],
 ])('SURVEY-3: the slot that a dead worker had in hand may be %s elsewhere', async (_, count) => {
-  const lost: number[][] = [];
+  const found: unknown[] = [];
+  let slot = 0;
   const Last = actor(import.meta.url, 'Last', {
     init: () => 0,
     messages: { stop: {} },
-    receive: { stop: (self) => self.stop() },
+    receive: {
+      stop: (self) => {
+        slot = thread.words[inHand];
+        self.stop();
+      },
+    },
     // Its first tell has the slot of `stop`, which the other worker takes again next.
     terminate: () => {
       for (const sizeBytes of [1, 2].slice(0, count)) system.on(0, shelf).tell.make({ sizeBytes });
       system.step(1);
       void system.on(1, shelf).ask.sums();
-      const survey = new SlotSurvey(system.workers[0].thread);
+      // As if it had died just before this call, which has emptied its hand.
+      thread.words[inHand] = slot;
+      const survey = new SlotSurvey(thread);
       survey.begin();
-      lost.push([...survey.end().empty]);
+      found.push(system.memory.slots.isTaken(slot), [...survey.end().empty]);
     },
   });
   const system = steppedSystem({ behaviours: [Shelf] });
   const shelf = system.spawn(1, Shelf);
-  system.workers[0].thread.programFor(Last);
+  const [{ thread }] = system.workers;
+  const inHand = thread.mail.threadBlock + ThreadBlock.word.inHand;
+  thread.programFor(Last);
   system.spawn(0, Last).tell.stop();
   await system.settle();
-  expect([lost, inUse(system.memory).slots]).toEqual([[[]], count]);
+  expect([found, inUse(system.memory).slots]).toEqual([[true, []], count]);
 });

@@ -19,11 +19,11 @@ import { MAX_SYSTEM_ACTORS } from './limits.js';
 /**
  * Freed indices that wait before one is used again, so that a stale ref's generation is not the
  * next. Few, so that the blocks of short-lived actors stay in the cache: with 4,096 `skynet` took a
- * quarter more CPU time.
+ * quarter more CPU time than with 512.
  */
-export const REUSE_DELAY = 512;
+export const REUSE_DELAY = 128;
 /** Indices that wait in another thread's queue before one is taken: more than that one needs. */
-export const SURPLUS: number = 4 * REUSE_DELAY;
+export const SURPLUS = 2_048;
 /** Indices that are taken between two looks at how many wait. */
 const TAKES_PER_LOOK = 64;
 /** More workers share queues: each has room for every index. */

@@ -46,8 +46,7 @@ export function createFinalEnd(thread: ActorThread): FinalEnd {
     words[block + SIGNALS] = freshSignals(next.low, next.high);
     if (words[nameHints + index] !== 0) thread.names.ended(index);
     relations.exits.ended(id, exit);
-    const program = programs[words[block + BEHAVIOUR]];
-    if (program?.code.mailbox === 'dropNewest') thread.dropped.clear(index);
+    if (programs[words[block + BEHAVIOUR]]?.drops === true) thread.dropped.clear(index);
     mail.close(block);
     // MAILBOX-5
     while (words[block + HEAD] !== 0) {

@@ -31,7 +31,7 @@ describe('layoutFields', () => {
     );
   });
 
-  test.each(['reply', 'value', 'constructor', '__proto__', 'a-b', '1a', 'x;y'])(
+  test.each(['reply', 'value', 'constructor', '__proto__', 'valueOf', 'a-b', '1a', 'x;y'])(
     'refuses the name %s',
     (name) => {
       expect(() => layoutFields('m', Object.fromEntries([[name, u8]]), 256)).toThrow(

@@ -38,7 +38,8 @@ const BYTES: Readonly<Record<FieldKind['kind'], number>> = {
 };
 const WIDTHS: readonly number[] = [GpuRefPayload.size, 8, 4, 1];
 /** What views have besides their fields. */
-const RESERVED: readonly string[] = ['at', 'reply', 'value', 'constructor', '__proto__'];
+const RESERVED: readonly string[] =
+  ['at', 'reply', 'value', ...Object.getOwnPropertyNames(Object.prototype)];
 
 /**
  * Widest fields first, then in order of declaration, without padding between them.

@@ -8,9 +8,9 @@ import { ActorsError } from './errors.js';
 import type { DropCounts } from './drop-counts.js';
 import type { DispatchedMessage, DispatchScope } from './generated/dispatch.js';
 import {
-  askClass, fieldsChecker, fieldsOpener, fieldsRequester, fieldsTeller, referenceTeller, tellClass,
+  askMaker, fieldsChecker, fieldsOpener, fieldsRequester, fieldsTeller, referenceTeller, tellMaker,
 } from './generated/senders.js';
-import type { Opener, Requester, SendScope, TargetObject, Teller } from './generated/senders.js';
+import type { Opener, Requester, SendScope, TargetMaker, Teller } from './generated/senders.js';
 import { strideOf } from './generated/series.js';
 import { stateWriter } from './generated/states.js';
 import type { StateWriter } from './generated/states.js';
@@ -65,8 +65,10 @@ export interface Program {
   readonly writeState: StateWriter | undefined;
   /** Word offsets of the refs in the shared state. */
   readonly stateRefs: readonly number[];
-  readonly TellTarget: new (low: number, high: number) => TargetObject;
-  readonly AskTarget: new (low: number, high: number) => TargetObject;
+  /** True if its full mailbox drops tells. */
+  readonly drops: boolean;
+  readonly tellTarget: TargetMaker;
+  readonly askTarget: TargetMaker;
 }
 
 /** What a program needs of its thread. */
@@ -162,18 +164,19 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
   };
 }
 
-/** The classes of `ref.tell` and `ref.ask`. */
+/** What makes `ref.tell` and `ref.ask`. */
 export function targetsOf(
   messages: readonly CompiledMessage[],
   { code }: AnyBehaviour,
   scope: ProgramScope,
-): Pick<Program, 'TellTarget' | 'AskTarget'> {
+): Pick<Program, 'drops' | 'tellTarget' | 'askTarget'> {
   const drops = code.mailbox === 'dropNewest';
   const tellers = messages.map((message) =>
     [message.name, drops ? dropping(scope, message) : message.tell] as const);
   return {
-    TellTarget: tellClass(scope, Object.fromEntries(tellers)),
-    AskTarget: askClass(scope, messages.filter(({ result }) => result !== undefined)),
+    drops,
+    tellTarget: tellMaker(scope, Object.fromEntries(tellers)),
+    askTarget: askMaker(scope, messages.filter(({ result }) => result !== undefined)),
   };
 }
 

@@ -64,6 +64,8 @@ const LAST_TICKET = ThreadBlock.word.lastTicket;
 export class ActorThread implements ProgramScope, RefHome {
   readonly memory: SystemMemory;
   readonly index: number;
+  /** Of an actor that starts on this thread and may move. */
+  readonly here: Placement;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -107,6 +109,7 @@ export class ActorThread implements ProgramScope, RefHome {
     const { region } = memory;
     this.memory = memory;
     this.index = index;
+    this.here = { thread: index, isPinned: false };
     this.clock = clock;
     this.timers = timers;
     this.random = random;
@@ -283,11 +286,11 @@ export class ActorThread implements ProgramScope, RefHome {
   }
 
   tellTarget(low: number, high: number, behaviour: number): TargetObject {
-    return new (this.programAt(behaviour, low).TellTarget)(low, high);
+    return this.programAt(behaviour, low).tellTarget(low, high);
   }
 
   askTarget(low: number, high: number, behaviour: number): TargetObject {
-    return new (this.programAt(behaviour, low).AskTarget)(low, high);
+    return this.programAt(behaviour, low).askTarget(low, high);
   }
 
   isAlive(low: number, high: number): boolean {

@@ -121,10 +121,15 @@ export class TimerRecords {
     this.hold(record, FREE);
   }
 
+  /** Owner only. */
+  hasAny(index: number): boolean {
+    return this.words[this.heads + index] !== 0;
+  }
+
   /** Owner only: an actor's records in the order in which they were made. */
   list(index: number): readonly number[] {
     const words = this.words;
-    if (words[this.heads + index] === 0) return NONE;
+    if (!this.hasAny(index)) return NONE;
     const found: number[] = [];
     let previous = 0;
     for (let record = words[this.heads + index]; record !== 0;) {

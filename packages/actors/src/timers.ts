@@ -120,6 +120,7 @@ export class ActorTimers {
 
   /** Drops all timers of an actor whose incarnation has ended (TIMERS-7). */
   ended(index: number): void {
+    if (!this.records.hasAny(index)) return;
     for (const record of this.records.list(index)) this.drop(record);
   }
 

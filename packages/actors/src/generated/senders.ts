@@ -61,6 +61,9 @@ export interface TargetObject {
   readonly high: number;
 }
 
+/** Makes one. A function, because `new` of a class that V8 does not know is three calls. */
+export type TargetMaker = (low: number, high: number) => TargetObject;
+
 const PAYLOAD = MessageSlot.offset.inline / 4;
 
 const COERCED: Readonly<Partial<Record<PlacedField['kind'], string>>> = {
@@ -313,11 +316,19 @@ export function referenceTeller(
   );
 }
 
-/** Makes the class of `ref.tell`: a method for each message. */
-export function tellClass(
+function makerOf(methods: readonly string[]): string {
+  return `class Target {
+      constructor(low, high) { this.low = low; this.high = high; }
+      ${methods.join('\n')}
+    }
+    return (low, high) => new Target(low, high);`;
+}
+
+/** Of `ref.tell`: a method for each message. */
+export function tellMaker(
   scope: GeneratedMemory,
   tellers: Readonly<Record<string, Teller>>,
-): new (low: number, high: number) => TargetObject {
+): TargetMaker {
   const names = Object.keys(tellers);
   const methods = names.map(
     (name, n) => `'${name}'(payload) { tell${n}(this.low, this.high, payload); }`,
@@ -325,26 +336,20 @@ export function tellClass(
   return compileIn(
     scope,
     Object.fromEntries(Object.values(tellers).map((teller, n) => [`tell${n}`, teller])),
-    `return class {
-      constructor(low, high) { this.low = low; this.high = high; }
-      ${methods.join('\n')}
-    };`,
+    makerOf(methods),
   );
 }
 
-/** What the class of `ref.ask` needs of its thread. */
+/** What `ref.ask` needs of its thread. */
 export interface AskScope<M> extends GeneratedMemory {
   ask(low: number, high: number, message: M, payload: unknown, options: unknown): Promise<unknown>;
 }
 
-/**
- * Makes the class of `ref.ask`: a method for each message, with its payload, if it has one, and
- * the options of the ask.
- */
-export function askClass<M extends { readonly name: string; readonly bare: boolean }>(
+/** Of `ref.ask`: a method for each message, with its payload, if it has one, and options. */
+export function askMaker<M extends { readonly name: string; readonly bare: boolean }>(
   scope: AskScope<M>,
   messages: readonly M[],
-): new (low: number, high: number) => TargetObject {
+): TargetMaker {
   const methods = messages.map(({ name, bare }, n) => bare
     ? `'${name}'(options) { return scope.ask(this.low, this.high, m${n}, undefined, options); }`
     : `'${name}'(payload, options) {
@@ -353,9 +358,6 @@ export function askClass<M extends { readonly name: string; readonly bare: boole
   return compileIn(
     scope,
     { scope, ...Object.fromEntries(messages.map((message, n) => [`m${n}`, message])) },
-    `return class {
-      constructor(low, high) { this.low = low; this.high = high; }
-      ${methods.join('\n')}
-    };`,
+    makerOf(methods),
   );
 }

@@ -26,6 +26,7 @@ const UNROLLED_MAX = 16;
 /** The writer of a behaviour's states. @param owner names the behaviour in errors */
 export function stateWriter(scope: StateScope, layout: FieldsLayout, owner: string): StateWriter {
   const refuse = refuser(owner);
+  const isUnknown = ['true', ...layout.fields.map(({ name }) => `name !== '${name}'`)].join(' && ');
   return compileIn(
     scope,
     { scope, system: scope.system, refuse, ActorRefObject, ...GPU_REF_NAMES },
@@ -34,13 +35,9 @@ export function stateWriter(scope: StateScope, layout: FieldsLayout, owner: stri
       if (given === undefined) return;
       if (typeof given !== 'object' || given === null) refuse('', 'fields', given);
       for (const name in given) {
-        const value = given[name];
-        if (value === undefined) continue;
-        switch (name) {
-          ${layout.fields.map(caseOf).join('\n')}
-          default: refuse(name, '', value);
-        }
+        if (${isUnknown} && given[name] !== undefined) refuse(name, '', given[name]);
       }
+      ${layout.fields.map(writeOf).join('\n')}
     };`,
   );
 }
@@ -50,17 +47,19 @@ function clearOf(words: number): string {
   return Array.from({ length: words }, (_, n) => `words[at + ${n}] = 0;`).join(' ');
 }
 
-function caseOf({ name, kind, offset }: PlacedField): string {
-  return `case '${name}': {
-    const placed = ${kind === 'gpuRef' ? 'checkedGpuRef(value, system)' : 'value'};
-    if (${IS_WRONG[kind] ?? `typeof value !== 'number'`}) refuse('${name}', '${kind}', value);
-    ${WRITE[kind]('at', offset, 'placed')}
-    break;
+function writeOf({ name, kind, offset }: PlacedField): string {
+  return `{
+    const value = given.${name};
+    if (value !== undefined) {
+      const placed = ${kind === 'gpuRef' ? 'checkedGpuRef(value, system)' : 'value'};
+      if (${IS_WRONG[kind] ?? `typeof value !== 'number'`}) refuse('${name}', '${kind}', value);
+      ${WRITE[kind]('at', offset, kind === 'i32' || kind === 'u32' ? 'placed | 0' : 'placed')}
+    }
   }`;
 }
 
 const IS_WRONG: Readonly<Partial<Record<PlacedField['kind'], string>>> = {
-  ref: '!(value instanceof ActorRefObject) || value.home.system !== system',
+  ref: 'value?.constructor !== ActorRefObject || value.home.system !== system',
   gpuRef: 'placed === undefined',
 };
 const WANTED: Readonly<Partial<Record<string, string>>> = {

@@ -83,7 +83,9 @@ export class ActorSelf implements NameRegistry, Relating {
     const { thread, worker } = this.home;
     if (options?.node !== undefined || options?.device !== undefined)
       return requestSpawn(thread, behaviour, args, options);
-    const placement = placementOf(thread, options?.worker, () => worker);
+    const placement = options?.worker === undefined
+      ? thread.here
+      : placementOf(thread, options.worker, () => worker);
     const { low, high } = thread.spawn(behaviour, args, placement);
     return thread.makeRef(low, high);
   }

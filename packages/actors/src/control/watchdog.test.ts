@@ -83,7 +83,9 @@ test('looks every 10 ms while turns run, and less often while none does', () => 
 });
 
 /** One worker, and what the watchdog says of it. */
-function watched(): { time: VirtualTime; words: Int32Array; log: string[]; watchdog: Watchdog } {
+function watched(
+  turnLimitMs = 100,
+): { time: VirtualTime; words: Int32Array; log: string[]; watchdog: Watchdog } {
   const time = virtualTime();
   const words = new Int32Array(ThreadBlock.size / 4);
   const log: string[] = [];
@@ -94,7 +96,7 @@ function watched(): { time: VirtualTime; words: Int32Array; log: string[]; watch
     threads: 0,
     workers: 1,
     turnReportMs: 20,
-    turnLimitMs: 100,
+    turnLimitMs,
     turns: unwatched,
     onLongTurn: (worker, actor, ms) => log.push(`long ${worker} ${actor} ${ms}`),
     onStuck: (worker) => log.push(`stuck ${worker}`),
@@ -164,5 +166,20 @@ test('WATCHDOG-2: a worker that sleeps is woken, and ended only if it does not p
   words[sleeping] = 0;
   time.advance(200);
   expect(log.slice(-2)).toEqual(['long 0 0 20', 'stuck 0']);
+  watchdog.stop();
+});
+
+test('WATCHDOG-4: the time for which a process was stopped ends no worker', () => {
+  const { time, words, log, watchdog } = watched(300);
+  words[turnSequence] = 1;
+  watchdog.sample();
+  time.advance(60_000);
+  watchdog.sample();
+  expect(log).toEqual(['long 0 7 100']);
+  watchdog.start();
+  time.advance(190);
+  expect(log).toHaveLength(1);
+  time.advance(10);
+  expect(log.slice(1)).toEqual(['stuck 0']);
   watchdog.stop();
 });

@@ -9,6 +9,8 @@
  *   and must then pass its loop.
  * WATCHDOG-3: the time between two looks that find a worker in one native call counts for no limit
  *   but NATIVE_LIMIT_MS (KERNELS-H1).
+ * WATCHDOG-4: of the time between two looks at most GAP_MAX_MS counts. What has kept the watchdog
+ *   from looking, such as SIGSTOP or the pause of a machine, may have stopped the worker too.
  */
 import type { Clock, Timer, Timers } from '@ganglion/runtime/contract';
 import { ThreadBlock } from '../layouts.js';
@@ -16,6 +18,7 @@ import type { TurnTimes } from '../turn-times.js';
 
 const SAMPLE_MS = 10;
 const IDLE_SAMPLE_MS = 80;
+const GAP_MAX_MS = 100;
 /** As long as a turn's limit may be at most. */
 const NATIVE_LIMIT_MS = 3_600_000;
 const THREAD_WORDS = ThreadBlock.size / 4;
@@ -126,14 +129,11 @@ export class Watchdog {
         continue;
       }
       active = true;
-      if (seen.asleep) {
-        seen.asleep = false;
-        seen.sinceMs = nowMs;
-      }
-      if (Atomics.load(words, at + NATIVE) !== 0 && seen.nativeMs < NATIVE_LIMIT_MS) {
-        seen.nativeMs += sinceLookMs;
-        seen.sinceMs += sinceLookMs;
-      }
+      const isNative = Atomics.load(words, at + NATIVE) !== 0 && seen.nativeMs < NATIVE_LIMIT_MS;
+      if (isNative) seen.nativeMs += sinceLookMs;
+      const uncountedMs = isNative ? sinceLookMs : Math.max(0, sinceLookMs - GAP_MAX_MS);
+      seen.sinceMs = seen.asleep ? nowMs : seen.sinceMs + uncountedMs;
+      seen.asleep = false;
       this.#standing(worker, seen, nowMs, inTurn ? Atomics.load(words, at + ACTOR) : 0);
     }
     return active;

@@ -39,8 +39,8 @@ export class Peer implements PackTarget {
   state: Neighbour['state'];
   /** Behaviours that it was told of, by their index here. */
   readonly told = new Set<number>();
-  /** Stand-ins of keys that it was told of (SHARD-6), by the first word of their ids. */
-  readonly toldKeys = new Set<number>();
+  /** Stand-ins of keys that it was told of (SHARD-6). */
+  toldKeys = new WeakSet<StandIn>();
   /** Stand-ins here for the same actors as some there, by the `idKey` of those. */
   readonly keys = new Map<number, IdWords>();
   /** Index here by its number there; undefined for one that differs here. */
@@ -84,7 +84,7 @@ export class Peer implements PackTarget {
   /** A frame came back: what it was told of may not have arrived. */
   forgetTold(): void {
     this.told.clear();
-    this.toldKeys.clear();
+    this.toldKeys = new WeakSet();
   }
 
   /** Sends a frame, with others, when there is room. An attachment is its payload. */

@@ -146,8 +146,8 @@ export class ShardRoutes {
     const target = standIn && this.#targets.get(standIn);
     if (standIn?.low !== low || target === undefined) return undefined;
     const own = border.idHere(standIn);
-    if (!peer.toldKeys.has(low)) {
-      peer.toldKeys.add(low);
+    if (!peer.toldKeys.has(standIn)) {
+      peer.toldKeys.add(standIn);
       const payload = new TextEncoder().encode(target.text);
       peer.send(FrameKind.key, { ...own, number: border.tell(peer, standIn.behaviour), payload });
     }

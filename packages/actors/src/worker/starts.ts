@@ -204,11 +204,13 @@ export class Starts {
   #whenImported(index: number, behaviours: readonly number[], then: (block: number) => void): void {
     const block = this.#thread.mail.blocks + index * BLOCK_WORDS;
     const low = Atomics.load(this.#words, block + word.idLow);
+    const high = Atomics.load(this.#words, block + word.idHigh);
     const incarnation = Atomics.load(this.#words, block + word.incarnation);
     const phase = Atomics.load(this.#words, block + word.phase);
     const unchanged = (): boolean =>
       Atomics.load(this.#words, block + word.owner) === this.#thread.index &&
       Atomics.load(this.#words, block + word.idLow) === low &&
+      Atomics.load(this.#words, block + word.idHigh) === high &&
       Atomics.load(this.#words, block + word.incarnation) === incarnation &&
       this.#words[block + plain.activation] === 0 &&
       Atomics.load(this.#words, block + word.phase) === phase;

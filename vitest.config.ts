@@ -49,6 +49,8 @@ export default defineConfig({
           exclude: EXCLUDE,
           pool: 'forks',
           fileParallelism: false,
+          // What is polled for may need a new thread, and its imports.
+          expect: { poll: { timeout: 10_000 } },
           testTimeout: 30_000,
           hookTimeout: 30_000,
         },

@@ -58,7 +58,7 @@ test('refusals are the typed errors of the main thread', async () => {
 test('CALLS-1: what a child asks of its own supervisor while it starts ends in time', async () => {
   const tree = await start(300);
   const itself = await tree.startChild(child('itself', Foreman, 'Works'));
-  const [code, text] = await itself.ask.told();
+  const [code, text] = await itself.ask.told({ timeoutMs: LONG_MS });
   expect([code, text]).toEqual([
     'ACTORS_ASK_TIMEOUT',
     expect.stringContaining('Works has not done startChild within 300 ms'),

@@ -47,9 +47,8 @@ test('an actor is inspected while its turn goes on', async () => {
   const spinner = running.spawn(Spinner, undefined, { worker: 1 });
   const seen = (): number => running.inspectActor(spinner).presentTurnMs ?? 0;
   await expect.poll(seen, { timeout: 10_000 }).toBeGreaterThan(30);
-  const info = running.inspectActor(spinner);
-  expect(info.turnMs).toBeGreaterThan(20);
-  expect(info.presentTurnMs).toBeLessThan(60_000);
+  await expect.poll(() => running.inspectActor(spinner).turnMs).toBeGreaterThan(20);
+  expect(running.inspectActor(spinner).presentTurnMs).toBeLessThan(60_000);
   const { actors, workers } = running.stats();
   expect(actors.used).toBe(2);
   expect(workers[1]?.turn?.actor).toMatch(/^Spinner#/);

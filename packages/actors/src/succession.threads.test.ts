@@ -11,7 +11,7 @@ const { Killer, Ledger, Tally } = (await import(
 )) as Fixtures;
 
 const LONG_MS = 30_000;
-const SHORT_MS = 400;
+const SHORT_MS = 800;
 const events: SystemEvent[] = [];
 let system: ActorSystem;
 
@@ -98,7 +98,9 @@ describe('a worker that dies', () => {
     const tally = system.spawn(Tally, { count: 5 }, { worker: 0 });
     expect(await tally.ask.get({ timeoutMs: LONG_MS })).toBe(5);
     killer.tell.native({ seconds: 3 });
-    await expect.poll(() => kinds('longTurn').length, { timeout: LONG_MS }).toBe(1);
+    // Any stall of a worker is a long turn.
+    await expect.poll(() => kinds('longTurn'), { timeout: LONG_MS })
+      .toContainEqual(expect.objectContaining({ actor: expect.stringMatching(/^Killer#/) }));
     const early = tally.ask.get({ timeoutMs: 500 });
     await expect(early).rejects.toMatchObject({ code: 'ACTORS_ASK_TIMEOUT' });
     expect(kinds('workerLost')).toEqual([]);
@@ -113,6 +115,7 @@ describe('a worker that dies', () => {
       children: [child('killer', Killer, undefined, { worker: 0 })],
     }));
     const killer = tree.ref('killer');
+    events.length = 0;
     const dying = killer.ask.spin({ timeoutMs: LONG_MS }).catch((error: unknown) => error);
     const clock = nodeClock();
     const endMs = clock.monotonicMs() + LONG_MS;

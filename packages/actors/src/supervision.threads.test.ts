@@ -107,7 +107,8 @@ describe('groups', () => {
       { status: 'rejected', reason: codeOf('ACTORS_RESTARTED') },
     ]);
     await expect.poll(() => tree.ref('b').incarnation).toBe(2);
-    expect([tree.ref('a').incarnation, temporary.alive]).toEqual([1, false]);
+    await expect.poll(() => temporary.alive).toBe(false);
+    expect(tree.ref('a').incarnation).toBe(1);
     expect(states(await tree.whichChildren())).toEqual(['a running', 'b running']);
     expect(() => tree.ref('n')).toThrow('the tree Rest has no actor at n');
     expect(happened().map(({ kind }) => kind)).toEqual(['restart', 'exit']);

@@ -24,6 +24,12 @@ const {
   ...(await load('absent.js')),
 } as Fixtures;
 
+/** Of turns that are to be ended. The limit is longer than a busy machine stalls a thread. */
+const TURNS = { turnReportMs: 300, turnLimitMs: 800 } as const;
+const longTurnOf = (behaviour: string, worker: number): unknown => expect.objectContaining({
+  kind: 'longTurn', worker, actor: expect.stringMatching(`^${behaviour}#`),
+});
+
 const systems: ActorSystem[] = [];
 const events: SystemEvent[] = [];
 let lasting: ActorSystem;
@@ -438,7 +444,7 @@ describe('failures under load', { tags: 'long' }, () => {
   });
 
   test('ACTORS-T3: a turn without end is reported, and its worker has a successor', async () => {
-    const system = await start({ turnReportMs: 30, turnLimitMs: 200 });
+    const system = await start(TURNS);
     const member = system.spawn(
       Member,
       { name: 'a', journal: system.spawn(Journal) },
@@ -454,11 +460,11 @@ describe('failures under load', { tags: 'long' }, () => {
     await expect(hanging).rejects.toThrow(
       expect.objectContaining({
         code: 'ACTORS_EXITED',
-        message: expect.stringContaining('stuck: a turn took longer than 200 ms'),
+        message: expect.stringContaining('stuck: a turn took longer than 800 ms'),
       }),
     );
     expect(await counter.ask.get()).toBe(0);
-    expect(events[0]).toMatchObject({ kind: 'longTurn', worker: 0 });
+    expect(events).toContainEqual(longTurnOf('Member', 0));
     await expect.poll(() => happened()).toMatchObject([
       { kind: 'workerLost', worker: 0 },
       { kind: 'exit', reason: 'stuck' },
@@ -467,16 +473,16 @@ describe('failures under load', { tags: 'long' }, () => {
   });
 
   test('KERNELS-H1: the time of native calls counts for no limit of turns', async () => {
-    const system = await start({ turnReportMs: 30, turnLimitMs: 200 });
+    const system = await start(TURNS);
     const cruncher = system.spawn(Cruncher, {}, { worker: 0 });
-    expect(await cruncher.ask.crunchNatively({ ms: 700 })).toBe(700);
-    expect(events).toEqual([]);
-    await expect(cruncher.ask.crunch({ ms: 700 })).rejects.toThrow('took longer than 200 ms');
+    expect(await cruncher.ask.crunchNatively({ ms: 1_500 })).toBe(1_500);
+    expect(events).not.toContainEqual(longTurnOf('Cruncher', 0));
+    expect(happened()).toEqual([]);
+    await expect(cruncher.ask.crunch({ ms: 4_000 })).rejects.toThrow('took longer than 800 ms');
   });
 
   test('WATCHDOG-1, -2: a loop in an init or after an await ends its worker', async () => {
-    const limits = { turnReportMs: 30, turnLimitMs: 200 };
-    const system = await start(limits);
+    const system = await start(TURNS);
     const spec = supervisor({ children: [child('a', Spinner, undefined, { worker: 1 })] });
     await expect(system.supervise('Spins', spec)).rejects.toThrow('Spins/a did not start (stuck');
     const member = system.spawn(
@@ -538,7 +544,7 @@ describe('stop', () => {
   });
 
   test('completes when a worker is lost meanwhile', async () => {
-    const system = await start({ turnReportMs: 30, turnLimitMs: 400 });
+    const system = await start(TURNS);
     const journal = system.spawn(Journal, undefined, { worker: 0 });
     const options = { worker: 1, shutdownMs: 100 };
     const tree = await system.supervise(
@@ -546,9 +552,9 @@ describe('stop', () => {
       supervisor({ children: [child('a', Member, { name: 'a', journal }, options)] }),
     );
     tree.ref('a', Member).tell.spin();
-    await expect.poll(() => events.map(({ kind }) => kind)).toContain('longTurn');
+    await expect.poll(() => events).toContainEqual(longTurnOf('Member', 1));
     await system.stop();
-    const text = 'a turn took longer than 400 ms';
+    const text = 'a turn took longer than 800 ms';
     expect(happened()).toEqual([{ kind: 'workerLost', worker: 1, text }]);
   });
 

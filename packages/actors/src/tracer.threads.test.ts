@@ -26,6 +26,9 @@ test('TRACING-1: ids tell across threads what came of what', async () => {
     branch.tell.pass({ n: 13, to: leaf });
     const wait = { timeout: LONG_MS };
     await expect.poll(() => find(1, 'exited', 'Leaf', 'crashed'), wait).toBeDefined();
+    // Each thread tells by itself, and of a message when it has sent it.
+    await expect.poll(() => find('main', 'sent', 'tell', 'pass'), wait).toBeDefined();
+    await expect.poll(() => find(0, 'sent', 'tell', 'add', 'Leaf'), wait).toBeDefined();
     const first = find('main', 'sent', 'tell', 'pass', 'Branch')?.[5];
     expect(find(0, 'began', 'pass', first)).toBeDefined();
     const passed = find(0, 'sent', 'tell', 'add', 'Leaf');

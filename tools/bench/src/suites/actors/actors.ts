@@ -171,7 +171,7 @@ const CASES: readonly ActorsCase[] = [
     functions: ['long', 'short'], caf: { ways: ['flood', 'windowed'], spreads: true },
   }),
   throughputCase({ name: 'big', work: 'messages', full: 4_800_000, small: 24_000 }, 'msg/s', {
-    warmups: 1, probes: 1,
+    probes: 1,
   }),
   throughputCase(
     { name: 'chameneos', work: 'meetings', full: 200_000, small: 2_000 }, 'meetings/s',

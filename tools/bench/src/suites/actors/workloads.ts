@@ -242,7 +242,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
   pingpong: { workers: 1, start: startPingpong(0) },
   threadring: { workers: 1, start: startThreadring },
   fjthrput: { workers: 1, start: startFjthrput },
-  big: { workers: 2, warmups: 1, start: startBig },
+  big: { workers: 2, start: startBig },
   chameneos: { workers: 1, start: startChameneos },
   spawn: { workers: 1, warmups: 1, alone: true, start: startSpawn },
   ask: { workers: 1, start: startAsk },

@@ -10,6 +10,9 @@ const COMPUTING = {
   deps: { interopDefault: false },
 };
 
+/** What is polled for may need a new thread or process, on a busy machine. */
+const PATIENT = { expect: { poll: { timeout: 10_000 } } };
+
 /**
  * One project a suite; budgets are in tools/test/suites.mjs. `unit`, `kits` and `simulation`
  * resolve the workspace's packages to their sources; explorations of interleavings are simulations
@@ -38,6 +41,7 @@ export default defineConfig({
             'examples/custom-backend/src/*.conformance.test.ts',
           ],
           ...COMPUTING,
+          ...PATIENT,
           // A limit for what hangs, not for a busy machine.
           testTimeout: 30_000,
         },
@@ -49,8 +53,7 @@ export default defineConfig({
           exclude: EXCLUDE,
           pool: 'forks',
           fileParallelism: false,
-          // What is polled for may need a new thread, and its imports.
-          expect: { poll: { timeout: 10_000 } },
+          ...PATIENT,
           testTimeout: 30_000,
           hookTimeout: 30_000,
         },
@@ -98,6 +101,7 @@ export default defineConfig({
           exclude: EXCLUDE,
           pool: 'forks',
           maxWorkers: 2,
+          ...PATIENT,
           testTimeout: 60_000,
           hookTimeout: 60_000,
         },

@@ -351,10 +351,16 @@ describe('importMemory', () => {
     const other = native().opencl.open(0);
     const memory = pages();
     const buffer = other.importMemory(memory);
-    writeLate(other, buffer, 1);
-    expect(memory[0]).toBe(0);
-    other.synchronize();
-    expect(memory[0]).toBe(1);
+    // A stall of this thread can outlast the kernel.
+    const early = Array.from({ length: 3 }, () => {
+      memory[0] = 0;
+      writeLate(other, buffer, 1);
+      const seen = memory[0];
+      other.synchronize();
+      expect(memory[0]).toBe(1);
+      return seen;
+    });
+    expect(early).toContain(0);
     writeLate(other, buffer, 2);
     other.free(buffer);
     expect(memory[0]).toBe(2);

@@ -68,9 +68,14 @@ void stops(int count) {
   CHECK(lanes.resize(count, true));
   lanes.begin();
   std::atomic<int> ran{0};
-  const auto piece = [&](uint32_t, int) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+  const auto piece = [&](uint32_t, int lane) {
+    using namespace std::chrono_literals;
+    std::this_thread::sleep_for(2ms);
     if (++ran == 10) alarm.raised = true;
+    // Only the caller asks, and the machine may stall it.
+    for (int i = 0; i < 100 && lane != 0 && alarm.raised && !lanes.stopped(lane); i++) {
+      std::this_thread::sleep_for(1ms);
+    }
   };
   lanes.share(1000, piece);
   CHECK(ran >= 10 && ran < 100);

@@ -80,7 +80,9 @@ async function killOneOfThree(
   round: number,
 ): Promise<{ memory: ArenaMemory; dead: number; sent: number[] }> {
   const memory = createStressMemory();
-  const { words, progress, exchange, stop, seen } = openStress(memory);
+  const { words, progress, exchange, stop, seen, heldBack } = openStress(memory);
+  // However late the kill comes, the others have records left.
+  Atomics.store(words, heldBack, STRESS_RECORDS / 2);
   const threads = [0, 1, 2].map((index) => start({
     kind: 'exchange', index, turns: STRESS_RECORDS, seed: 0, memory,
   }));
@@ -89,6 +91,8 @@ async function killOneOfThree(
   await threads[dead].terminate();
   const heir = { producer: exchange.producer(dead), consumer: exchange.consumer(dead) };
   const before = Atomics.load(words, progress((dead + 1) % STRESS_THREADS));
+  // The caller looks at the two records after a thread's last.
+  Atomics.store(words, heldBack, 2);
   await reached(words, progress((dead + 1) % STRESS_THREADS), before + 500);
   const at = heir.consumer.peek();
   if (at >= 0) Atomics.add(words, seen(words[at], words[at + 1]), 1);

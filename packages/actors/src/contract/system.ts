@@ -122,7 +122,7 @@ export interface ActorSystemOptions {
   readonly turnReportMs?: number;
   /**
    * A worker in a turn, an init, or a stretch between two awaits longer than this is ended, in ms.
-   * The time for which the whole process was stopped does not count.
+   * A pause of the whole process counts for 100 ms at most.
    * @default 5000
    */
   readonly turnLimitMs?: number;

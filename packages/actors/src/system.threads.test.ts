@@ -464,12 +464,13 @@ describe('failures under load', { tags: 'long' }, () => {
       }),
     );
     expect(await counter.ask.get()).toBe(0);
-    expect(events).toContainEqual(longTurnOf('Member', 0));
     await expect.poll(() => happened()).toMatchObject([
       { kind: 'workerLost', worker: 0 },
       { kind: 'exit', reason: 'stuck' },
       { kind: 'exit', reason: 'workerLost' },
     ]);
+    const loss = events.findIndex(({ kind }) => kind === 'workerLost');
+    expect(events.slice(0, loss)).toContainEqual(longTurnOf('Member', 0));
   });
 
   test('KERNELS-H1: the time of native calls counts for no limit of turns', async () => {

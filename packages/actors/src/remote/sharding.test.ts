@@ -3,11 +3,13 @@ import { expect, expectTypeOf, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import type { Sharded } from '../contract/sharding.js';
+import { near, standIn, Total } from '../fixtures/near-node.js';
 import { ref, reply, u32, value } from '../kinds.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
 import { steppedSystem } from '../testing/stepped.js';
 import type { SteppedOptions } from '../testing/stepped.js';
+import { encodeFrame, FrameKind } from './frame.js';
 
 /** What an account knows in this life. */
 interface Entries {
@@ -252,6 +254,38 @@ test('SHARD-6: a reference that another node was given follows the key, too', as
   const back = nodes.system('a').actorOn('c', 'clerk 0', Clerk).ask.account();
   const { low } = (await settled(nodes, back)) as ActorRef as { readonly low?: number };
   expect(low).toBe((accounts.of(key) as ActorRef as { readonly low?: number }).low);
+});
+
+test('SHARD-6: such a reference outlives the node that gave it', async () => {
+  const [nodes, accounts] = await pair();
+  const c = nodes.join('c');
+  const clerk = c.spawn(0, Clerk);
+  c.main.names.register('clerk', clerk);
+  const [key = ''] = await keysOn(nodes, accounts, 1);
+  const giver = nodes.system('b');
+  const account = giver.sharded('accounts', Account).of(key);
+  giver.actorOn('c', 'clerk', Clerk).tell.meet({ account });
+  await pass(nodes);
+  nodes.change('b', 'gone');
+  await pass(nodes);
+  clerk.tell.pay({ amount: 5 });
+  await pass(nodes);
+  expect((await settled(nodes, accounts.of(key).ask.entries())).amounts).toEqual([1, 5]);
+});
+
+test('SHARD-6: a node is told of a key once, and again after a frame has come back', async () => {
+  const node = near({ behaviours: [Total, Account] });
+  const { link, system } = node;
+  const total = await standIn(node, 7);
+  const who = system.sharded('accounts', Account).of('alice');
+  const give = async (): Promise<number> => {
+    total.tell.friend({ who });
+    await system.settle();
+    return link.sent.filter(({ kind }) => kind === FrameKind.key).length;
+  };
+  expect([await give(), await give()]).toEqual([1, 1]);
+  link.handler?.returned('far', encodeFrame(FrameKind.key, link.last(FrameKind.key)), 'unknown');
+  expect(await give()).toBe(2);
 });
 
 test('handlers find the actors of keys as the main thread does', async () => {

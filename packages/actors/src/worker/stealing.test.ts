@@ -26,9 +26,16 @@ const Settled = actor(import.meta.url, 'Settled', {
   receive: { add: (self) => void ran.push(self.worker) },
 });
 
+const Parent = actor(import.meta.url, 'Parent', {
+  init: (self, options: { readonly worker?: number }) =>
+    Array.from({ length: 9 }, () => self.spawn(Mobile, undefined, options)),
+  messages: { feed: {} },
+  receive: { feed: ({ state }) => state.forEach((child) => child.tell.add()) },
+});
+
 function system(): SteppedSystem {
   ran.length = 0;
-  return steppedSystem({ behaviours: [Mobile, Settled] });
+  return steppedSystem({ behaviours: [Mobile, Settled, Parent] });
 }
 
 /** Worker 1 looks at what worker 0 has, asks, and worker 0 runs one turn and answers. */
@@ -69,6 +76,20 @@ describe('ACTORS-S2', () => {
     steal(stepped);
     await stepped.settle();
     expect(shares()).toEqual([20, 0]);
+  });
+
+  test.each([
+    [{}, [5, 4]],
+    [{ worker: 0 }, [9, 0]],
+  ])('STEALING-2: those that an actor spawns with %j are shared as %j', async (where, expected) => {
+    const stepped = system();
+    const parent = stepped.spawn(0, Parent, where);
+    await stepped.settle();
+    parent.tell.feed();
+    stepped.step(0, 1);
+    steal(stepped);
+    await stepped.settle();
+    expect(shares()).toEqual(expected);
   });
 
   test('STEALING-3: a request that nobody answered is taken back', async () => {

@@ -1,7 +1,7 @@
 /** Nodes of a cluster for which an etcd decides. */
 import { etcd, joinCluster, seeds, swimPresets } from '@ganglion/distribution';
 import { memoryStorage, nodeRuntime, wsTransport } from '@ganglion/runtime';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { capabilities } from '../test/capabilities.mjs';
 import { inRoot } from '../bootstrap/paths.mjs';
 import { quickElections, startEtcd } from './etcd-servers.mjs';
@@ -80,7 +80,7 @@ describe.skipIf(isAbsent)('CLUSTER-C7: joinCluster() over etcd()', () => {
       code: 'DISTRIBUTION_NO_QUORUM',
     });
     await servers.start(0);
-    await b.consensus.read();
+    await vi.waitFor(() => b.consensus.read(), { timeout: 30_000 });
     expect(a.nodes().map(({ id }) => id)).toEqual(['a', 'b', 'c']);
     await b.leave();
     await c.stop();

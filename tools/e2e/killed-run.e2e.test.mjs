@@ -4,31 +4,40 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { makeFolder, script } from './command.mjs';
 
 const small = script('small');
+const STEPS_PER_EPOCH = 30;
 
 describe('a run that ends in the middle', () => {
   let place;
-  let undisturbed;
-  beforeAll(async () => {
+  beforeAll(() => {
     place = makeFolder();
-    await place.run('train', small, '--name', 'undisturbed', '--workers', '1');
-    undisturbed = place.summary('undisturbed').weightsHash;
   });
   afterAll(() => place.remove());
 
+  /** So long that it cannot be over before a signal comes. */
+  const startEndless = (name) =>
+    place.start('train', small, '--name', name, '--workers', '2', '--epochs', '10000');
+
+  /** Resumes a run for a few epochs, and holds it against an undisturbed one of that length. */
+  async function expectResumed(name) {
+    const { step } = JSON.parse(readFileSync(place.path(`runs/${name}/checkpoint/manifest.json`)));
+    expect(step).toBeGreaterThan(0);
+    const epochs = ['--epochs', String(Math.ceil(step / STEPS_PER_EPOCH) + 3)];
+    const resumed = await place.run('train', small, '--name', name, '--resume', ...epochs);
+    expect([resumed.status, resumed.stderr]).toEqual([0, '']);
+    expect(resumed.stdout).toContain('resumed after step ');
+    await place.run('train', small, '--name', `${name}-not`, '--workers', '1', ...epochs);
+    expect(place.summary(name).weightsHash).toBe(place.summary(`${name}-not`).weightsHash);
+  }
+
   test('NUMERICS-N7: killed, it resumes to the weights of an undisturbed run', async () => {
-    const run = place.start('train', small, '--name', 'killed', '--workers', '2');
+    const run = startEndless('killed');
     // The checkpoint of an epoch has been written when the epoch after the next one begins.
     await run.waitForOutput('stdout', 'epoch 3 ');
     run.child.kill('SIGKILL');
     expect((await run.ended).signal).toBe('SIGKILL');
     const left = Object.keys(place.contents()).filter((name) => name.startsWith('runs/killed/'));
     expect(left).not.toContain('runs/killed/summary.json');
-    const manifest = JSON.parse(readFileSync(place.path('runs/killed/checkpoint/manifest.json')));
-    expect(manifest.step).toBeGreaterThan(0);
-    const resumed = await place.run('train', small, '--name', 'killed', '--resume');
-    expect([resumed.status, resumed.stderr]).toEqual([0, '']);
-    expect(resumed.stdout).toContain('resumed after step ');
-    expect(place.summary('killed').weightsHash).toBe(undisturbed);
+    await expectResumed('killed');
     const names = Object.keys(place.contents()).filter((name) => /tmp|running/.test(name));
     expect(names).toEqual([]);
     const metrics = readFileSync(place.path('runs/killed/metrics.jsonl'), 'utf8').trim();
@@ -37,19 +46,17 @@ describe('a run that ends in the middle', () => {
   });
 
   test('interrupted, it ends with status 130 and a checkpoint to resume from', async () => {
-    const run = place.start('train', small, '--name', 'interrupted', '--workers', '2');
+    const run = startEndless('interrupted');
     await run.waitForOutput('stdout', 'epoch 1 ');
     run.child.kill('SIGINT');
     const { status, stdout } = await run.ended;
     expect(status).toBe(130);
     expect(stdout).toMatch(/stopped.*continue with --resume/);
-    const resumed = await place.run('train', small, '--name', 'interrupted', '--resume');
-    expect([resumed.status, resumed.stderr]).toEqual([0, '']);
-    expect(place.summary('interrupted').weightsHash).toBe(undisturbed);
+    await expectResumed('interrupted');
   });
 
   test('while it goes on, a second process that wants its folder is refused', async () => {
-    const run = place.start('train', small, '--name', 'busy', '--epochs', '10000');
+    const run = startEndless('busy');
     await run.waitForOutput('stdout', 'epoch 1 ');
     const second = await place.run('train', small, '--name', 'busy', '--resume');
     expect(second.status).toBe(1);

@@ -93,7 +93,9 @@ describe('a supervised run', () => {
     expect(hashOf(watched)).toBe(expected.weightsHash);
     expect(watched.result.summary?.restarts).toBe(2);
     const told = watched.events.filter(({ kind: name }) => name === 'restart' || name === 'back');
-    expect(told.map((event) => event.kind)).toEqual(['restart', 'back', 'restart', 'back']);
+    // A held thread may see the first return only after the second restart.
+    expect(told.map((event) => event.kind).join(' '))
+      .toMatch(/^restart (back restart|restart back) back$/);
     expect(told[0]).toMatchObject({ report: { child, reason: 'killed', restarts: 1 } });
     expect(told[3]).toMatchObject({ child, incarnation: 3 });
   });

@@ -69,7 +69,9 @@ test('BENCH_CHILD_FAILED: a command that does not exist', async () => {
 });
 
 test('BENCH_CHILD_FAILED: a child that is late is killed', async () => {
-  expect(await codeAndMessage(start('console.error("loading"); setInterval(() => {}, 1000)', 1000)))
+  // A shell, because Node may not have begun within the limit on a busy machine.
+  const args = ['-c', 'echo loading >&2; exec sleep 60'];
+  expect(await codeAndMessage(startLineChild({ name: 'peer', command: 'sh', args, limitMs: 1000 })))
     .toEqual(['BENCH_CHILD_FAILED', 'peer took over 1000 ms for its ready line: loading']);
 });
 

@@ -11,6 +11,8 @@ import { trainContestant } from './train-contestant.js';
 
 const CHILD = fileURLToPath(new URL('./ganglion-child.js', import.meta.url));
 const LIMIT_MS = 120_000;
+/** The peer of a case with several workers: the same training on one. */
+const ONE_WORKER = 'one-worker';
 
 /** Steps of a sample, by size. A run tells of its first four and of the last, at the least. */
 interface Steps {
@@ -27,22 +29,26 @@ function trainCase(
     suite: 'train',
     name,
     samples: 5,
-    peers: PYTORCH_PEERS,
+    peers: training.threads > 1 ? [ONE_WORKER, ...PYTORCH_PEERS] : PYTORCH_PEERS,
     plan(size, peers) {
       const planned = { ...training, size, steps: steps[size] };
       const asked = PYTORCH_PEERS.filter((peer) => peers.includes(peer));
       return {
         intended: planned.steps,
         work: 'steps',
-        contestants: [ganglion(planned), ...asked.map((peer) => pytorch(peer, planned))],
+        contestants: [
+          ganglion('ganglion', planned),
+          ...(peers.includes(ONE_WORKER) ? [ganglion(ONE_WORKER, { ...planned, threads: 1 })] : []),
+          ...asked.map((peer) => pytorch(peer, planned)),
+        ],
       };
     },
   };
 }
 
-function ganglion({ script, threads, steps, size }: Training): Contestant {
-  return trainContestant('ganglion', threads, () => startLineChild({
-    name: 'ganglion',
+function ganglion(subject: string, { script, threads, steps, size }: Training): Contestant {
+  return trainContestant(subject, threads, () => startLineChild({
+    name: subject,
     command: process.execPath,
     args: [CHILD, script, String(threads), String(steps), size],
     limitMs: LIMIT_MS,

@@ -7,7 +7,7 @@ const isObject = (found: unknown): found is Record<string, unknown> =>
 
 type Kind =
   'a tensor' | 'a tape' | 'an expression' | 'a term' | 'a view' | 'a list' | 'a function' |
-  'an object';
+  'an object' | 'a number';
 
 const KINDS: Readonly<Record<Kind, (found: unknown) => boolean>> = {
   'a tensor': (found) => isObject(found) && Array.isArray(found['shape']),
@@ -18,6 +18,7 @@ const KINDS: Readonly<Record<Kind, (found: unknown) => boolean>> = {
   'a list': Array.isArray,
   'a function': (found) => typeof found === 'function',
   'an object': isObject,
+  'a number': (found) => typeof found === 'number',
 };
 
 /** @throws GpuError GPU_ARGUMENT_INVALID */

@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import { GpuError } from './errors.js';
 import type { OperationDefinition } from './operation.js';
 import type { RuleContext } from './rule-operands.js';
@@ -56,6 +57,7 @@ function backwardOf(
 ): readonly (Tensor | undefined)[] {
   const edgesOver = (rows: number): readonly number[] => rowEdges(edges, rows);
   const gradients = definition.backward(tape, { upstream, result, edges: edgesOver }, ...inputs);
+  checkArgument(`${name}: what backward returns`, gradients, 'a list');
   if (gradients.length !== inputs.length) {
     const message = `${name}: ${gradients.length} gradients of ${inputs.length} inputs`;
     throw new GpuError('GPU_PROGRAM_INVALID', message);
@@ -63,6 +65,7 @@ function backwardOf(
   inputs.forEach(({ id, shape }, index) => {
     const gradient = gradients[index];
     if (gradient === undefined || !active.has(id)) return;
+    checkArgument(`${name}: the gradient by input ${index}`, gradient, 'a tensor');
     const perShard = [edges.length - 1, ...shape];
     const needed = isOfBatch(id) ? shape : perShard;
     const isOneShard = edges.length === 2 && [shape, perShard].some((either) =>

@@ -49,10 +49,15 @@ const RULES: Readonly<Record<ElementFunction | RowFunction, Rule>> = {
   minimum: ([x, y], _out, g) => splitAbove(y as Term, x as Term, g),
   rowSum: (_of, _out, g) => [g],
   rowMax: ([x], out, g) => {
-    const equal = pick(out, x as Term, 0, 1);
+    const equal = asLarge(x as Term, out);
     return [multiply(equal, divide(g, rowSum(equal)))];
   },
 };
+
+/** 1 where an element is its row's largest and else 0; NaN where the largest is. */
+export function asLarge(x: Term, largest: Term): Term {
+  return pick(largest, x, 0, element.minimum(element.maximum(largest, 1), 1));
+}
 
 /** The gradient where x is above y, and the gradient elsewhere. */
 function splitAbove(x: Term, y: Term, g: Term): readonly Term[] {

@@ -96,5 +96,12 @@ test('rates, seeds, streams and draws that are none are refused by name', () => 
   const floats = tape.input([2, 2]);
   expect(() => dropout(tape, a, floats, { rate: 0, seed: 0 })).toThrow('draws is f32, needed');
   const longer = tape.input([3, 2], 'i32');
-  expect(() => dropout(tape, a, longer, { rate: 0, seed: 0 })).toThrow('do not fit each other');
+  expect(() => dropout(tape, a, longer, { rate: 0, seed: 0 })).toThrow('draws has a row for each index');
+});
+
+test.each([[[3, 6], 1], [[1, 6], 3], [[], 1]])('%j with %i draws is refused', (shape, rows) => {
+  const tape = createTape();
+  const [a, draws] = [tape.input(shape), tape.input([rows, 2], 'i32')];
+  expect(() => dropout(tape, a, draws, { rate: 0.5, seed: 1 })).toThrow(`dropout: a is ` +
+    `(${shape.join(', ')}) and draws is (${rows}, 2): draws has a row for each index of the first`);
 });

@@ -1,6 +1,8 @@
 import { checkArgument, checkOperands } from './argument-check.js';
 import { GpuError } from './errors.js';
 import { element, expression } from './expression.js';
+import { mismatch } from './operand-check.js';
+import { formatShape } from './shape.js';
 import type { Tape, Tensor, UniformOptions } from './tensor.js';
 
 export interface DropoutOptions extends UniformOptions {
@@ -16,6 +18,10 @@ export function dropout(tape: Tape, a: Tensor, draws: Tensor, options: DropoutOp
   checkOperands('dropout', tape, { a, draws });
   checkArgument('dropout: options', options, 'an object');
   const rate = dropoutRate(options.rate);
+  if (a.shape[0] === undefined || a.shape[0] !== draws.shape[0]) {
+    mismatch(`dropout: a is ${formatShape(a.shape)} and draws is ${formatShape(draws.shape)}: ` +
+      'draws has a row for each index of the first axis');
+  }
   const chances = tape.uniform(draws, a.shape.slice(1), options);
   const scale = 1 / (1 - rate);
   const kept = expression((x, u) => element.pick(rate, u, 0, element.multiply(x, scale)));

@@ -284,3 +284,20 @@ describe('refusals', () => {
 });
 
 const GPU_STALE = expect.objectContaining({ code: 'GPU_STALE_SLOT' }) as Error;
+
+test('a scope finds a tensor at the end of a long list', () => {
+  const { eager } = fixture();
+  let kept: EagerTensor | undefined;
+  eager.scope(() => {
+    kept = eager.tensor([1], [7]);
+    return Array.from({ length: 50_000 }).reduce((next) => ({ next }), kept);
+  });
+  expect([...eager.read(kept as EagerTensor)]).toEqual([7]);
+});
+
+test('elements in lists of rows are refused, and take no memory', () => {
+  const { eager, allocated } = fixture();
+  expect(() => eager.tensor([2], [[1], [2]] as never))
+    .toThrow('tensor: an element is a list, needed is a number');
+  expect(allocated()).toBe(0);
+});

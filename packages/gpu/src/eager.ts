@@ -104,6 +104,7 @@ class EagerTensors implements Eager {
       const message = `tensor: ${elements.length} elements for ${formatShape(shape)}`;
       throw new GpuError('GPU_SHAPE_MISMATCH', message);
     }
+    if (elements.length > 0) checkArgument('tensor: an element', elements[0], 'a number');
     if (dtype === 'bf16' || dtype === 'f16') {
       return this.scope(() => this.run([this.tensor(shape, elements)], (tape, a) =>
         tape.cast(a, dtype)));
@@ -254,11 +255,16 @@ function resultsOf(recorded: unknown): readonly Tensor[] {
 }
 
 /** All objects in what a scope returns, its tensors among them. */
-function objectsIn(result: unknown, found = new Set<unknown>()): ReadonlySet<unknown> {
-  const isObject = typeof result === 'object' && result !== null && !ArrayBuffer.isView(result);
-  if (!isObject || found.has(result)) return found;
-  found.add(result);
-  const isCollection = result instanceof Map || result instanceof Set;
-  for (const part of isCollection ? result : Object.values(result)) objectsIn(part, found);
+function objectsIn(result: unknown): ReadonlySet<unknown> {
+  const found = new Set<object>();
+  const add = (part: unknown): void => {
+    if (typeof part === 'object' && part !== null && !ArrayBuffer.isView(part)) found.add(part);
+  };
+  add(result);
+  // A set's iterator comes to what is added meanwhile.
+  for (const object of found) {
+    const isCollection = object instanceof Map || object instanceof Set;
+    for (const part of isCollection ? object : Object.values(object)) add(part);
+  }
   return found;
 }

@@ -1,9 +1,9 @@
 import type { DType, Op, Shape, ValueId } from './contract.js';
 import type { DerivativeRead } from './derivative.js';
 import { derive } from './derivative.js';
-import { readsRows } from './expression.js';
+import { readsRows, rowNumbers } from './expression.js';
 import { mapShape } from './map-shape.js';
-import { AS_LARGE, COPY, DIVIDE, RELU_GRADIENT } from './named-expressions.js';
+import { AS_LARGE, COPY, DIVIDE, RELU_GRADIENT, ROW_SUM } from './named-expressions.js';
 import type { RuleContext } from './rule-operands.js';
 import { notSupported, RuleOperands } from './rule-operands.js';
 import { elementCount, rowsOf, sameShape } from './shape.js';
@@ -235,8 +235,13 @@ export class Rule {
    * Gradients of the inputs as maps of the result's shape, then summed where broadcast. To several
    * shards' gradients, (S, …shape), the numbers that they meet are broadcast.
    */
-  #map(op: Op & { kind: 'map' }, upstream: Tensor): void {
+  #map(op: Op & { kind: 'map' }, ofOut: Tensor): void {
     const { tape, tensorOf, active, shards } = this.#context;
+    // A number of a row that was written to all of the row (DERIVATIVE-3).
+    const [result = -1] = op.expression.results;
+    const isSpread = readsRows(op.expression) && rowNumbers(op.expression)[result] === true &&
+      ofOut.shape.at(-1) !== 1;
+    const upstream = isSpread ? tape.map(ROW_SUM, [ofOut])[0] as Tensor : ofOut; // one result
     const wanted = [...op.inputs.keys()].filter((input) => active.has(op.inputs[input] ?? -1));
     const { passed, derivatives } = derive(op.expression, wanted);
     const shapeOf = (id: ValueId): Shape => tensorOf(id).shape;

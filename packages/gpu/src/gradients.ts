@@ -52,6 +52,7 @@ export type Group = Defined | Checkpoint;
 
 /** Operations that are recorded again before they are undone, so that nothing waits for that. */
 export interface Checkpoint extends Span {
+  /** @throws GpuError GPU_PROGRAM_INVALID if they are not the same. */
   readonly again: () => Tensor;
 }
 
@@ -215,21 +216,11 @@ function resultsApart(op: Op): readonly Op[] {
 }
 
 /** Undoes what is recorded again: its values are needed from here on only. */
-function undoCheckpoint(
-  { name, from, to, again }: Checkpoint,
-  walk: Walk,
-  upstream: Tensor,
-): void {
+function undoCheckpoint({ again }: Checkpoint, walk: Walk, upstream: Tensor): void {
   const { ops } = walk.recorded;
   const first = ops.length;
   const { id } = again();
   const end = ops.length;
-  const [before, now] = [ops.slice(from, to), ops.slice(first, end)];
-  if (before.length !== now.length || before.some(({ kind }, at) => kind !== now[at]?.kind)) {
-    const message = `${name}: what is recorded again is ${now.length} operations, other than the ` +
-      `${before.length} of the first time`;
-    throw new GpuError('GPU_PROGRAM_INVALID', message);
-  }
   spread(walk, first, end);
   walk.flow(id, upstream);
   undoBetween(walk, first, end);
@@ -252,16 +243,19 @@ function spread({ recorded, active, ofBatch, isOfBatch }: Walk, from: number, to
   const add = (id: ValueId): void => {
     if (!isConstant(id)) active.add(id);
   };
+  const readsActive = (reads: readonly ValueId[]): boolean => {
+    for (const id of reads) if (active.has(partOf(id)?.of ?? id)) add(id);
+    return reads.some((id) => active.has(id));
+  };
   for (let index = from; index < to; index += 1) {
     const op = ops[index] as Op; // in range
     const { reads, writes } = operandsOf(op);
-    for (const id of reads) if (active.has(partOf(id)?.of ?? id)) add(id);
-    if (reads.some((id) => active.has(id))) writes.forEach(add);
+    if (readsActive(reads)) writes.forEach(add);
     if (reads.some(isOfBatch)) for (const id of writes) ofBatch.add(id);
     // What an operation of users detaches is its own matter.
     for (const group of groups) {
       if (group.to !== index + 1 || 'again' in group) continue;
-      if (group.inputs.some(({ id }) => active.has(id))) active.add(group.result.id);
+      if (readsActive(group.inputs.map(({ id }) => id))) active.add(group.result.id);
     }
   }
 }

@@ -1,4 +1,5 @@
 import type { Expression } from './contract.js';
+import { asLarge } from './derivative.js';
 import { element, expression } from './expression.js';
 
 /** Expressions that this layer itself records. */
@@ -29,5 +30,6 @@ export const LOGARITHM: Expression = expression((x) => element.log(x));
 
 export const DIVIDE: Expression = expression((x, y) => element.divide(x, y));
 
-/** 1 where an element is its row's largest, which is the second tensor, and else 0. */
-export const AS_LARGE: Expression = expression((x, largest) => element.pick(largest, x, 0, 1));
+export const ROW_SUM: Expression = expression((x) => element.rowSum(x));
+
+export const AS_LARGE: Expression = expression(asLarge);

@@ -91,7 +91,7 @@ export function replaySegments(
     }
     output = idIn(ids, segment.output);
   }
-  recordChain(tape, segments, fuseRelus({ ops, output }), tensors, draws);
+  recordChain(tape, segments, { ops: fuseRelus({ ops, output }), output }, tensors, draws);
   return { output: idIn(tensors, output), parameters };
 }
 
@@ -99,25 +99,36 @@ export function replaySegments(
 function recordChain(
   tape: Tape,
   segments: readonly Segment[],
-  ops: readonly Linked[],
+  { ops, output }: Chain,
   tensors: Map<ValueId, Tensor>,
   draws: StageDraws | undefined,
 ): void {
   const dropouts = ops.filter(({ op }) => op.kind === 'dropout').map(({ op }) => op);
   const tensor = (id: ValueId): Tensor => idIn(tensors, id);
-  const recordOp = (op: SegmentOp): Tensor => {
+  const recordOp = (op: SegmentOp): void => {
     const results = op.kind === 'dropout'
       ? [recordDropout(tape, op, tensor(op.a), dropouts.indexOf(op), draws)]
       : record(tape, op, tensor);
     segmentOperands(op).writes.forEach((id, index) => tensors.set(id, results[index] as Tensor));
-    return results[0] as Tensor; // every operation has a result
   };
   segments.forEach(({ checkpoint = false }, index) => {
     const own = ops.flatMap(({ op, segment }) => (segment === index ? [op] : []));
-    const recordAll = (): Tensor => own.map(recordOp).at(-1) as Tensor; // not called of none
-    if (checkpoint && own.some((op) => op.kind !== 'dropout')) tape.checkpoint(recordAll);
-    else own.forEach(recordOp);
+    const computes = checkpoint && own.some((op) => op.kind !== 'dropout');
+    const result = computes ? resultOf({ ops, output }, index) : undefined;
+    if (result === undefined) return own.forEach(recordOp);
+    tape.checkpoint(() => {
+      own.forEach(recordOp);
+      return tensor(result);
+    });
   });
+}
+
+/** What the rest of a chain reads of the values that a segment writes. */
+function resultOf({ ops, output }: Chain, index: number): ValueId | undefined {
+  const later = new Set(ops.flatMap(({ op, segment }) =>
+    (segment > index ? segmentOperands(op).reads : [])));
+  return ops.flatMap(({ op, segment }) => (segment === index ? segmentOperands(op).writes : []))
+    .find((id) => id === output || later.has(id));
 }
 
 function checkShared(name: string, shape: Shape, first: Shape): void {
@@ -206,8 +217,9 @@ function isProduct(
   return op?.kind === 'matmul' || op?.kind === 'conv2d';
 }
 
-function isRelu({ steps, results }: Expression): boolean {
-  return results.length === 1 && steps[results[0] ?? -1]?.kind === 'relu' && steps.length === 2;
+function isRelu({ inputs, steps, results }: Expression): boolean {
+  const isOneStep = inputs === 1 && results.length === 1 && steps.length === 2;
+  return isOneStep && steps[0]?.kind === 'input' && steps[results[0] ?? -1]?.kind === 'relu';
 }
 
 function recordDropout(

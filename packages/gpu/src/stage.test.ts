@@ -4,6 +4,7 @@ import type { Backend, ValueId } from './contract.js';
 import { conv2d } from './convolution.js';
 import { counterRandom, counterUniform } from './counter-random.js';
 import { cpu } from './cpu/cpu.js';
+import { element, expression } from './expression.js';
 import { adamwDefaults, adamwHyper, resolveSgdOptions, sgdHyper } from './hyper.js';
 import type { TreeNode } from './reduction-tree.js';
 import { nodeKey, shardEdges, shardsOfWorker, subtreesOf } from './reduction-tree.js';
@@ -12,6 +13,7 @@ import { recordSegment } from './segment.js';
 import { elementCount } from './shape.js';
 import type { Stage } from './stage.js';
 import { linkForward, linkStage } from './stage.js';
+import type { Tensor } from './tensor.js';
 import type { Elements } from './testing/index.js';
 import { runOnce } from './testing/index.js';
 import type { Update, UpdateOptions } from './update.js';
@@ -338,4 +340,29 @@ test('segments that do not fit each other, or are none, are refused', () => {
   expect(() => linkForward({ segments: [], rows: 1 })).toThrow(
     expect.objectContaining({ code: 'GPU_OPTION_INVALID', message: 'a stage of no segment' }),
   );
+});
+
+test('KERNELS-A1: the result of a checkpoint is its segment\'s, also if not the last made', () => {
+  const both = expression((x) => [element.exp(x), element.tanh(x)]);
+  const [kept, again] = [false, true].map((checkpoint) => linkStage({
+    segments: [linear(12, 5), recordSegment({
+      inputShape: [5],
+      checkpoint,
+      build: (builder, x) => builder.map(both, [builder.dropout(x, 0.5)])[1] as Tensor,
+    })],
+    loss: { kind: 'softmaxCrossEntropy', scale: 1 }, edges: [0, 3, 8], firstShard: 0,
+  })) as [Stage, Stage];
+  expect(outputsOf(again)).toEqual(outputsOf(kept));
+});
+
+test('NUMERICS-N8: the relu of another input is not fused into a product', () => {
+  const second = expression((_, y) => element.relu(y));
+  const segment = recordSegment({
+    inputShape: [2],
+    build: (builder, x) =>
+      builder.map(second, [builder.matmul(x, builder.parameter('weight', [2, 2])), x])[0] as Tensor,
+  });
+  const { program, x, parameters, logits } = linkForward({ segments: [segment], rows: 1 });
+  const inputs = new Map([[x, [1, 2]], [parameters[0] ?? -1, [1, 2, 3, 4]]]);
+  expect([...(runOnce(plain(), program, inputs).get(logits) ?? [])]).toEqual([1, 2]);
 });

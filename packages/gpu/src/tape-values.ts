@@ -12,8 +12,7 @@ export class TapeValues {
   readonly #tensors = new Map<ValueId, Tensor>();
   /** Values that no gradient goes through. */
   readonly #constants = new Set<ValueId>();
-  /** Calls of `given` that have not returned. */
-  #given = 0;
+  #isGiving = false;
 
   constructor(builder: ProgramBuilder) {
     this.#builder = builder;
@@ -27,13 +26,19 @@ export class TapeValues {
     this.#constants.add(id);
   }
 
-  /** What is made meanwhile counts as given. Calls may nest. */
-  given<Result>(record: () => Result): Result {
-    this.#given += 1;
+  /** Whether what is made now counts as given. */
+  get isGiving(): boolean {
+    return this.#isGiving;
+  }
+
+  /** Says so of what is made meanwhile. Calls may nest. */
+  giving<Result>(isGiving: boolean, record: () => Result): Result {
+    const before = this.#isGiving;
+    this.#isGiving = isGiving;
     try {
       return record();
     } finally {
-      this.#given -= 1;
+      this.#isGiving = before;
     }
   }
 
@@ -46,7 +51,7 @@ export class TapeValues {
     const { shape, dtype } = this.#builder.spec(id);
     const tensor: Tensor = Object.freeze({ id, shape: Object.freeze([...shape]), dtype });
     this.#tensors.set(id, tensor);
-    if (this.#given > 0) this.#constants.add(id);
+    if (this.#isGiving) this.#constants.add(id);
     return tensor;
   }
 

@@ -1,5 +1,7 @@
 import { checkArgument } from './argument-check.js';
-import type { DType, Expression, Program, Shape } from './contract.js';
+import type { Recording } from './checkpoint.js';
+import { checkSame } from './checkpoint.js';
+import type { DType, Expression, Program, Shape, ValueId } from './contract.js';
 import { GpuError } from './errors.js';
 import type { Group } from './gradients.js';
 import { appendGradients } from './gradients.js';
@@ -247,27 +249,42 @@ class RecordingTape implements Tape {
 
   apply(definition: OperationDefinition, inputs: readonly Tensor[]): Tensor {
     checkArgument('apply: forward', definition?.forward, 'a function');
+    checkArgument('apply: backward', definition.backward, 'a function');
     checkArgument('apply: inputs', inputs, 'a list');
     for (const input of inputs) this.#values.own(`${definition.name}: an input`, input);
     const { name } = definition;
     const span = this.#span(name, () => definition.forward(this, ...inputs));
-    this.#groups.push({ ...span, definition, inputs });
+    if (!this.#values.isGiving) this.#groups.push({ ...span, definition, inputs });
     return span.result;
   }
 
   checkpoint(record: () => Tensor): Tensor {
     checkArgument('checkpoint: record', record, 'a function');
     const name = 'checkpoint';
-    const before = this.#builder.valueCount;
+    const first = this.#builder.valueCount;
     const span = this.#span(name, record);
-    for (let id = before; id < this.#builder.valueCount; id += 1) {
-      const { role, part } = this.#builder.spec(id);
+    const before = this.#recording(span.from, first, span.result);
+    for (const { role, part } of before.values) {
       if (part !== undefined || (role !== 'input' && role !== 'parameter')) continue;
       const message = `${name}: a value of role ${role} is made inside it, and would be made again`;
       throw new GpuError('GPU_PROGRAM_INVALID', message);
     }
-    this.#groups.push({ ...span, again: () => this.#values.own(`${name}: its result`, record()) });
+    const again = (): Tensor => {
+      const [from, next] = [this.#builder.ops.length, this.#builder.valueCount];
+      // Gradients may be asked for within `noGrad`.
+      const result = this.#values.own(`${name}: its result`, this.#values.giving(false, record));
+      checkSame(before, this.#recording(from, next, result));
+      return result;
+    };
+    this.#groups.push({ ...span, again });
     return span.result;
+  }
+
+  /** Since operation `from` and value `first`. */
+  #recording(from: number, first: ValueId, { id: result }: Tensor): Recording {
+    const length = this.#builder.valueCount - first;
+    const values = Array.from({ length }, (_, at) => this.#builder.spec(first + at));
+    return { ops: this.#builder.ops.slice(from), values, first, result };
   }
 
   /** What `record` records, as one group; groups inside it are forgotten. */
@@ -292,7 +309,7 @@ class RecordingTape implements Tape {
 
   noGrad<Result>(record: () => Result): Result {
     checkArgument('noGrad: record', record, 'a function');
-    return this.#values.given(record);
+    return this.#values.giving(true, record);
   }
 
   gradients(request: GradientRequest): readonly Tensor[] {

@@ -201,7 +201,8 @@ export interface Tape {
   /**
    * What `record` records, to the same numbers, but gradients record it again instead of keeping
    * what it computed: of its operations only the result is read outside (Chen and others 2016,
-   * "Training deep nets with sublinear memory cost"). Each time it must record the same.
+   * "Training deep nets with sublinear memory cost"). Each time it must record the same, or
+   * `gradients` throws: in a loop, let it read a `const` and not the variable that is assigned.
    * @throws GpuError GPU_PROGRAM_INVALID where its result is none of its own operations', or an
    *   input or a parameter is made inside it
    */

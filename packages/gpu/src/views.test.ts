@@ -83,6 +83,11 @@ test.each<[string, Build, string]>([
     'transpose of (2, 2, 3): order (1, 1) is not each axis from 1 once',
   ],
   [
+    'two margins of an axis',
+    (tape, a) => pad(tape, a, [{ axis: 1, before: 1, after: 0 }, { axis: 1, before: 0, after: 1 }]),
+    'pad of (2, 2, 3): an axis has two margins',
+  ],
+  [
     'too few axes', (tape, a) => transpose(tape, a, [1, 0]),
     'transpose of (2, 2, 3): order (1, 0) is not each axis from 0 once',
   ],

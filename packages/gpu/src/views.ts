@@ -119,7 +119,10 @@ export function pad(
   checkArgument('pad: margins', margins, 'a list');
   for (const margin of margins) checkOptions('pad', margin, ['axis', 'before', 'after']);
   for (const { axis } of margins) sizeOf('pad', a, axis);
-  if (margins.some(({ axis }) => axis === 0)) {
+  if (new Set(margins.map(({ axis }) => axis)).size < margins.length) {
+    fail(`pad of ${formatShape(a.shape)}: an axis has two margins`);
+  }
+  if (a.shape.length === 0 || margins.some(({ axis }) => axis === 0)) {
     const sample = reshape(tape, a, [1, ...a.shape], 'all');
     const inside = margins.map((margin) => ({ ...margin, axis: margin.axis + 1 }));
     const padded = pad(tape, sample, inside);

@@ -1,0 +1,122 @@
+import { describe, expect, test } from 'vitest';
+import type { Expression, Shape } from './contract.js';
+import { dropout } from './dropout.js';
+import { element, expression } from './expression.js';
+import { defineOperation } from './operation.js';
+import { createTape } from './tape.js';
+import type { Tape, Tensor } from './tensor.js';
+import { runOracle } from './testing/index.js';
+
+/** Where two features of the tape meet, with gradients that are worked out by hand. */
+
+const MULTIPLY = expression((x, y) => element.multiply(x, y));
+
+function one(tape: Tape, of: Expression, inputs: readonly Tensor[], into?: Shape): Tensor {
+  return tape.map(of, inputs, into)[0] as Tensor; // one result
+}
+
+/** Of the sum of what `record` gives, by a row of these numbers. */
+function gradientOf(
+  numbers: readonly number[],
+  record: (tape: Tape, a: Tensor) => Tensor,
+  around = <Result>(_: Tape, act: () => Result): Result => act(),
+): number[] {
+  const tape = createTape();
+  const a = tape.input([1, numbers.length]);
+  const losses = record(tape, a);
+  const { id } = tape.output(around(tape, () => tape.gradients({ losses, of: [a] })[0] as Tensor));
+  return [...(runOracle(tape.program(), new Map([[a.id, numbers]])).get(id) ?? [])];
+}
+
+describe('a checkpoint', () => {
+  const changed = 'of the first time: does it read a variable that has changed since?';
+
+  test('that reads the variable of its loop is refused; one that reads a copy is right', () => {
+    const fourthPower = (isCopied: boolean) => (tape: Tape, a: Tensor): Tensor => {
+      const loop = { h: a };
+      for (let n = 0; n < 3; n += 1) {
+        const { h } = loop;
+        loop.h = tape.checkpoint(() => one(tape, MULTIPLY, [isCopied ? h : loop.h, a]));
+      }
+      return loop.h;
+    };
+    expect(gradientOf([1, 2], fourthPower(true))).toEqual([4, 32]);
+    expect(() => gradientOf([1, 2], fourthPower(false)))
+      .toThrow(`checkpoint: what is recorded again has a map other than that ${changed}`);
+  });
+
+  test('that draws other numbers, or reads another part, is refused', () => {
+    let calls = 0;
+    expect(() => gradientOf([1, 2], (tape, a) => {
+      const draws = tape.input([1, 2], 'i32');
+      return tape.checkpoint(() =>
+        dropout(tape, a, draws, { rate: 0.5, seed: 1, stream: calls++ }));
+    })).toThrow(`has a uniform other than that ${changed}`);
+    calls = 0;
+    expect(() => gradientOf([1, 2], (tape, a) =>
+      tape.checkpoint(() => tape.relu(tape.part(a, calls++, [1, 1])))))
+      .toThrow(`has values other than those ${changed}`);
+  });
+
+  test('has its gradient also if that is asked for within noGrad', () => {
+    const found = gradientOf(
+      [1, 2],
+      (tape, a) => tape.add(tape.checkpoint(() => one(tape, MULTIPLY, [a, a])), a),
+      (tape, act) => tape.noGrad(act),
+    );
+    expect(found).toEqual([3, 5]);
+  });
+});
+
+describe('an operation of users', () => {
+  const straightThrough = defineOperation({
+    name: 'straightThrough',
+    forward: (tape, a) => tape.relu(tape.detach(a)),
+    backward: (_, { upstream }) => [upstream],
+  });
+
+  test('has no gradient within noGrad', () => {
+    expect(gradientOf([1, 2], (tape, a) => tape.add(straightThrough(tape, a), a))).toEqual([2, 2]);
+    expect(gradientOf([1, 2], (tape, a) =>
+      tape.add(tape.noGrad(() => straightThrough(tape, a)), a))).toEqual([1, 1]);
+  });
+
+  test('has one by a part that it detaches', () => {
+    expect(gradientOf([1, 2], (tape, a) =>
+      tape.add(straightThrough(tape, tape.part(a, 0, [1, 2])), a))).toEqual([2, 2]);
+  });
+
+  test.each([
+    [undefined, 'apply: backward is undefined, needed is a function'],
+    [() => undefined, 'odd: what backward returns is undefined, needed is a list'],
+    [() => [1], 'odd: the gradient by input 0 is 1, needed is a tensor'],
+  ])('without types is told what is wrong with its backward', (backward, message) => {
+    const odd = defineOperation({
+      name: 'odd', forward: (tape, a) => tape.relu(a), backward: backward as never,
+    });
+    expect(() => gradientOf([1, 2], odd)).toThrow(message);
+  });
+});
+
+describe('a number of a row', () => {
+  const rowSum = expression((x) => element.rowSum(x));
+  const rowMax = expression((x) => element.rowMax(x));
+
+  test('DERIVATIVE-3: that is written to all of the row has the gradient of all', () => {
+    const weighed = (of: Expression) => (tape: Tape, a: Tensor): Tensor =>
+      one(tape, MULTIPLY, [one(tape, of, [a], [1, 3]), tape.detach(a)]);
+    expect(gradientOf([1, 2, 3], weighed(rowSum))).toEqual([6, 6, 6]);
+    expect(gradientOf([1, 2, 3], weighed(rowMax))).toEqual([0, 0, 6]);
+  });
+
+  test('DERIVATIVE-4: the largest passes NaN on, and not infinity', () => {
+    const ways = [
+      (tape: Tape, a: Tensor) => tape.reduce(a, 'max'),
+      (tape: Tape, a: Tensor) => one(tape, rowMax, [a]),
+    ];
+    for (const largest of ways) {
+      expect(gradientOf([1, NaN, 2], largest)).toEqual([NaN, NaN, NaN]);
+      expect(gradientOf([1, Infinity, 2], largest)).toEqual([0, 1, 0]);
+    }
+  });
+});

@@ -282,7 +282,12 @@ describe('coordinator', () => {
     const failed = coordinator.advance(peers, 5, always);
     await expect(failed).rejects.toThrow(AppError);
     await expect(failed).rejects.toThrow('step 2 failed: the device is on fire');
-    first.onRun = restarted;
+    // Every other attempt finds the programs gone, which is not the cause.
+    first.onRun = () => {
+      first.restart();
+      first.incarnation -= 1;
+      restarted();
+    };
     await expect(coordinator.advance(peers, 5, always)).rejects.toThrow(
       'step 2 failed: it was killed');
     expect(store.committed).toBe(1);

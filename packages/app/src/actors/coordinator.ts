@@ -155,15 +155,17 @@ export class Coordinator {
     isCurrent: () => boolean,
     act: () => Promise<T>,
   ): Promise<T | undefined> {
+    let cause: unknown;
     for (let attempt = 1; ; attempt += 1) {
       try {
         return await act();
       } catch (error) {
         if (!isCurrent()) return undefined;
+        // That a context was lost follows from what ended its actor.
+        if (cause === undefined || !(error instanceof ContextLost)) cause = error;
         if (!isLoss(error) || attempt === ATTEMPTS_MAX) {
-          const reason = error instanceof Error ? error.message : String(error);
-          const message = `step ${step + 1} failed: ${reason}`;
-          throw new AppError('APP_STEP_FAILED', message, { cause: error });
+          const reason = cause instanceof Error ? cause.message : String(cause);
+          throw new AppError('APP_STEP_FAILED', `step ${step + 1} failed: ${reason}`, { cause });
         }
         this.#redone += 1;
       }

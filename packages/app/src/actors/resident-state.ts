@@ -23,7 +23,9 @@ export interface CopyPeer {
 }
 
 /** A kernel actor came back without its programs and buffers. */
-export class ContextLost extends Error {}
+export class ContextLost extends Error {
+  override readonly message = 'a kernel actor has lost its context';
+}
 
 /** A binding as a kernel actor takes it. */
 export function placeOf(binding: Binding): Binding | ResidentBuffer {

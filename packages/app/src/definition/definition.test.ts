@@ -2,13 +2,16 @@ import { describe, expect, it } from 'vitest';
 
 import { clusters } from '../datasets/clusters.js';
 import { relu } from '../layers/activations.js';
-import { linear } from '../layers/linear.js';
+import { checkpoint } from '../layers/checkpoint.js';
+import { embedding } from '../layers/embedding.js';
+import { linear, unembedding } from '../layers/linear.js';
 import { planRun } from '../store/run-plan.js';
 import { defineTraining, stepsPerEpoch } from './definition.js';
 import type { TrainingDefinition, TrainingOptions } from './definition.js';
 import { sequential } from './layers.js';
 import type { Layer, Model } from './layers.js';
 import { loadDefinition } from './load-definition.js';
+import { recordNetwork } from './network.js';
 import { adamW, crossEntropy, sgd } from './optimizers.js';
 
 const options: TrainingOptions = {
@@ -101,5 +104,27 @@ describe('layers', () => {
   it('loads the one definition that a module exports', async () => {
     const module = new URL('../fixtures/small.ts', import.meta.url).href;
     expect((await loadDefinition(module)).batch).toBe(34);
+  });
+});
+
+describe('a model', () => {
+  it.each([{ kind: 'xavier' }, { kind: 'normal', std: 0.1 }, { kind: 'uniform', bound: NaN }])(
+    'whose weights begin as %j is refused', (weight) => {
+      const model = (): Model => sequential(linear(4, 3, { weight: weight as never }));
+      expect(() => hash({ model }))
+        .toThrow(`parameter 0.weight begins as ${JSON.stringify(weight)}, it must be of the kind`);
+    },
+  );
+
+  it('with a layer that was not called is refused', () => {
+    expect(() => sequential(linear(4, 3), relu as never))
+      .toThrow('argument 1 of sequential is no layer, such as relu() gives');
+  });
+
+  it('may share the table of a layer that is a checkpoint', () => {
+    const table = embedding({ count: 3, size: 4 });
+    const model = (): Model => sequential(checkpoint(table), unembedding(table));
+    const data = { ...options.data, sampleShape: [2], labelShape: [2], elements: 'i32' };
+    expect(recordNetwork(define({ model, data })).shared).toEqual([[0], [0]]);
   });
 });

@@ -5,6 +5,7 @@
 import type { SegmentBuilder, Tensor } from '@ganglion/gpu';
 
 import type { Plain } from '../contract.js';
+import { AppError } from '../errors.js';
 import { requireInteger } from '../options.js';
 
 /** How a parameter begins: uniform in [-bound, bound), normal around 0, zeros or ones. */
@@ -13,6 +14,17 @@ export type Initialiser =
   | { readonly kind: 'normal'; readonly deviation: number }
   | { readonly kind: 'zeros' }
   | { readonly kind: 'ones' };
+
+/** @throws AppError APP_OPTION_INVALID for what a caller without types has given instead. */
+export function requireInitialiser(parameter: string, given: Initialiser): void {
+  const kind = given?.kind;
+  if (kind === 'zeros' || kind === 'ones') return;
+  if (kind === 'uniform' && Number.isFinite(given.bound)) return;
+  if (kind === 'normal' && Number.isFinite(given.deviation)) return;
+  const message = `parameter ${parameter} begins as ${JSON.stringify(given)}, it must be of the ` +
+    'kind zeros, ones, uniform with a finite bound or normal with a finite deviation';
+  throw new AppError('APP_OPTION_INVALID', message);
+}
 
 /** One array of weights. */
 export interface ParameterDefinition {
@@ -45,8 +57,13 @@ export interface Model {
 /** Layers that one model may have. */
 export const MAX_LAYERS = 256;
 
-/** @throws AppError APP_OPTION_INVALID for no layer or too many. */
+/** @throws AppError APP_OPTION_INVALID for no layer, too many, or what is none. */
 export function sequential(...layers: readonly Layer[]): Model {
   requireInteger('layers of sequential', layers.length, { min: 1, max: MAX_LAYERS });
+  const wrong = layers.findIndex((layer) => typeof layer?.build !== 'function');
+  if (wrong >= 0) {
+    const message = `argument ${wrong} of sequential is no layer, such as relu() gives`;
+    throw new AppError('APP_OPTION_INVALID', message);
+  }
   return Object.freeze({ kind: 'sequential', layers: Object.freeze([...layers]) });
 }

@@ -4,6 +4,7 @@ import type { GpuErrorCode, ParameterNumbers, Segment } from '@ganglion/gpu';
 
 import { AppError } from '../errors.js';
 import type { TrainingDefinition } from './definition.js';
+import { requireInitialiser } from './layers.js';
 import type { Initialiser, Layer, Model, ParameterDefinition } from './layers.js';
 
 /** One array of weights of a whole network. */
@@ -65,7 +66,9 @@ function numberParameters(layers: readonly Layer[]): Pick<Network, 'parameters' 
       const { of } = parameter;
       if (of === undefined) return parameters.push(describeParameter(parameter, index)) - 1;
       const place = of.layer.parameters.findIndex(({ name }) => name === of.name);
-      const number = shared[layers.indexOf(of.layer)]?.[place];
+      // `checkpoint` makes another layer with the same parameters.
+      const owner = layers.findIndex((other) => other.parameters === of.layer.parameters);
+      const number = shared[owner]?.[place];
       if (number !== undefined) return number;
       const message = `layer ${nameOfLayer(layer, index)} shares ${of.name} of a layer that is ` +
         'not before it in the model';
@@ -131,6 +134,7 @@ function describeParameter(
   { name, shape, initialiser }: ParameterDefinition,
   layer: number,
 ): NetworkParameter {
+  requireInitialiser(`${layer}.${name}`, initialiser);
   const size = shape.reduce((product, extent) => product * extent, 1);
   return { name: `${layer}.${name}`, shape, size, layer, initialiser };
 }

@@ -96,7 +96,8 @@ test('rates, seeds, streams and draws that are none are refused by name', () => 
   const floats = tape.input([2, 2]);
   expect(() => dropout(tape, a, floats, { rate: 0, seed: 0 })).toThrow('draws is f32, needed');
   const longer = tape.input([3, 2], 'i32');
-  expect(() => dropout(tape, a, longer, { rate: 0, seed: 0 })).toThrow('draws has a row for each index');
+  expect(() => dropout(tape, a, longer, { rate: 0, seed: 0 }))
+    .toThrow('draws has a row for each index');
 });
 
 test.each([[[3, 6], 1], [[1, 6], 3], [[], 1]])('%j with %i draws is refused', (shape, rows) => {

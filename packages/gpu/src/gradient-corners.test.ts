@@ -28,18 +28,24 @@ function gradientOf(
   return [...(runOracle(tape.program(), new Map([[a.id, numbers]])).get(id) ?? [])];
 }
 
+/** By three checkpoints in a loop, which read its variable or a copy of that. */
+const fourthPower = (isCopied: boolean) => (tape: Tape, a: Tensor): Tensor => {
+  const loop = { h: a };
+  for (let n = 0; n < 3; n += 1) {
+    const { h } = loop;
+    loop.h = tape.checkpoint(() => one(tape, MULTIPLY, [isCopied ? h : loop.h, a]));
+  }
+  return loop.h;
+};
+
+/** A row's number in all of the row, each place with another weight. */
+const weighed = (of: Expression) => (tape: Tape, a: Tensor): Tensor =>
+  one(tape, MULTIPLY, [one(tape, of, [a], [1, 3]), tape.detach(a)]);
+
 describe('a checkpoint', () => {
   const changed = 'of the first time: does it read a variable that has changed since?';
 
   test('that reads the variable of its loop is refused; one that reads a copy is right', () => {
-    const fourthPower = (isCopied: boolean) => (tape: Tape, a: Tensor): Tensor => {
-      const loop = { h: a };
-      for (let n = 0; n < 3; n += 1) {
-        const { h } = loop;
-        loop.h = tape.checkpoint(() => one(tape, MULTIPLY, [isCopied ? h : loop.h, a]));
-      }
-      return loop.h;
-    };
     expect(gradientOf([1, 2], fourthPower(true))).toEqual([4, 32]);
     expect(() => gradientOf([1, 2], fourthPower(false)))
       .toThrow(`checkpoint: what is recorded again has a map other than that ${changed}`);
@@ -103,8 +109,6 @@ describe('a number of a row', () => {
   const rowMax = expression((x) => element.rowMax(x));
 
   test('DERIVATIVE-3: that is written to all of the row has the gradient of all', () => {
-    const weighed = (of: Expression) => (tape: Tape, a: Tensor): Tensor =>
-      one(tape, MULTIPLY, [one(tape, of, [a], [1, 3]), tape.detach(a)]);
     expect(gradientOf([1, 2, 3], weighed(rowSum))).toEqual([6, 6, 6]);
     expect(gradientOf([1, 2, 3], weighed(rowMax))).toEqual([0, 0, 6]);
   });

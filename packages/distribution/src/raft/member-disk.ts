@@ -40,8 +40,14 @@ export async function openDisk({ storage, founders, earlierBoots }: {
  */
 export async function nextBoot(storage: Storage, earlier: number): Promise<number> {
   const bytes = await storage.read(BOOT_FILE);
-  const boot = (bytes === undefined ? earlier : Number(new TextDecoder().decode(bytes))) + 1;
-  if (!Number.isSafeInteger(boot)) {
+  if (bytes === undefined && (await storage.list(`${NAME}/log-`)).length > 0) {
+    const message = `${BOOT_FILE} is missing: without it the group would take this start for an ` +
+      'earlier one';
+    throw new DistributionError('DISTRIBUTION_LOG_CORRUPT', message);
+  }
+  const text = bytes === undefined ? String(earlier) : new TextDecoder().decode(bytes);
+  const boot = Number(text) + 1;
+  if (!/^\d+$/.test(text) || !Number.isSafeInteger(boot)) {
     throw new DistributionError('DISTRIBUTION_LOG_CORRUPT', `${BOOT_FILE} holds no number`);
   }
   await storage.replace(BOOT_FILE, new TextEncoder().encode(String(boot)));

@@ -268,6 +268,16 @@ describe('CLUSTER-C7: raft()', () => {
       code: 'DISTRIBUTION_LOG_CORRUPT',
     });
   });
+
+  it('refuses a disk whose boot is empty, or missing beside a log', async () => {
+    const storage = memoryStorage();
+    await founded(['a'], { storage });
+    await running?.stopAll();
+    await storage.replace('raft/boot', bytes(''));
+    await expect(founded(['a'], { storage })).rejects.toThrow('raft/boot holds no number');
+    await storage.remove('raft/boot');
+    await expect(founded(['a'], { storage })).rejects.toThrow('raft/boot is missing');
+  });
 });
 
 describe('CLUSTER-C6: leases', () => {

@@ -178,8 +178,10 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
   spawn<B extends AnyBehaviour>(behaviour: B, ...args: SpawnArguments<B>): ActorRef<B>;
   /**
    * The actor that has a name on another node. Mail waits until it is found; if there is none, the
-   * reference is that of an actor that has ended.
-   * @throws ActorsError ACTORS_OPTION_INVALID in a system without a cluster
+   * reference is that of an actor that has ended. Each call asks anew, and takes a place among
+   * `maxActors` until that actor has ended: keep the reference, do not ask for one per request.
+   * @throws ActorsError ACTORS_OPTION_INVALID in a system without a cluster,
+   *   ACTORS_ACTORS_EXHAUSTED
    */
   actorOn<B extends AnyBehaviour>(node: string, name: string, behaviour: B): ActorRef<B>;
   /**
@@ -236,6 +238,7 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
   nodes(): readonly (Neighbour & Partial<NodeReport>)[];
   /**
    * Leaves the cluster for good, and stops. The others know at once that its actors have ended.
+   * Mail that was sent to them before gets there first, for as long as `askTimeoutMs`.
    * @throws ActorsError ACTORS_UNREACHABLE if nobody can decide that now; the system goes on then
    */
   leave(): Promise<void>;

@@ -142,7 +142,7 @@ test('ATTACHMENT-2: waits in the heap while others are in under an eighth of it'
   expect(blocksOf(system)).toBe(before);
 });
 
-test('ATTACHMENT-2: leaves the heap with the node that it came from', async () => {
+test('ATTACHMENT-2, INCOMING-4: stays after its node is gone, until it is handled', async () => {
   const node = await withTotal();
   const { link, system, own } = node;
   const before = blocksOf(system);
@@ -151,6 +151,8 @@ test('ATTACHMENT-2: leaves the heap with the node that it came from', async () =
   link.receive(FrameKind.tell, { ...own, detail: 2 }, attachmentFor(node));
   expect(blocksOf(system)).toBe(before + 1);
   link.handler?.changed({ id: 'far', number: FAR, state: 'gone' });
+  expect(blocksOf(system)).toBe(before + 1);
+  await system.settle();
   expect(blocksOf(system)).toBe(before);
 });
 

@@ -9,6 +9,8 @@
  *   that would run it has only its own, and refuses it.
  * BORDER-3: no code travels. A module that another node names is a file of this machine; a URL of
  *   another kind may hold its own source.
+ * BORDER-4: what a node is told about a block that it has addressed or asked for names that block
+ *   (`idHere`), also if it is a stand-in. The node finds its own stand-in by that id alone.
  */
 import { msgpackCodec } from '@ganglion/runtime';
 import type { Codec } from '@ganglion/runtime/contract';
@@ -36,8 +38,14 @@ export interface BorderParts {
   standInAt(low: number): StandIn | undefined;
   /** The block here of an actor elsewhere, made if there is none. */
   standInFor(actor: IdWords, behaviour: number): IdWords;
-  /** What a node knows a stand-in as that follows a key (SHARD-6); undefined for others. */
-  keyFor(peer: Peer, low: number): IdWords | undefined;
+  /** Whom a stand-in follows from actor to actor (SHARD-6, WHEREABOUTS-4), if it does. */
+  keyOf(standIn: StandIn): Key | undefined;
+}
+
+/** Of a sharded actor, or the name of one that the cluster has once. */
+export interface Key {
+  readonly text: string;
+  readonly isName: boolean;
 }
 
 /** A payload with its references changed, and the behaviours of those in fields. */
@@ -190,14 +198,32 @@ export class Border {
     const { thread } = this.#parts;
     const behaviour = thread.behaviourOf(low, high);
     const peer = this.#peer as Peer;
-    const id = this.#parts.keyFor(peer, low) ?? this.actorOf(low, high);
+    const id = this.#tellKey(peer, low) ?? this.actorOf(low, high);
     return { id, behaviour: behaviour < 0 ? -1 : this.tell(peer, behaviour) };
+  }
+
+  /** Tells a node once whom a stand-in follows, and gives its id. Undefined for other blocks. */
+  #tellKey(peer: Peer, low: number): IdWords | undefined {
+    const standIn = this.#parts.standInAt(low);
+    const key = standIn?.low === low ? this.#parts.keyOf(standIn) : undefined;
+    if (standIn === undefined || key === undefined) return undefined;
+    const own = this.idHere(standIn);
+    if (peer.toldKeys.has(standIn)) return own;
+    peer.toldKeys.add(standIn);
+    peer.send(FrameKind.key, {
+      ...own,
+      number: this.tell(peer, standIn.behaviour),
+      detail: Number(key.isName),
+      payload: new TextEncoder().encode(key.text),
+    });
+    return own;
   }
 
   #entering(actor: IdWords, number: number): IdWords {
     const own = this.ownOf(actor);
     if (own !== undefined) return own;
-    const keyed = this.#peer?.keys.get(idKey(actor.low, actor.high));
+    const isOfPeer = actor.high >>> NODE_SHIFT === this.#peer?.number;
+    const keyed = isOfPeer ? this.#peer?.keys.get(idKey(actor.low, actor.high)) : undefined;
     if (keyed !== undefined) return keyed;
     const behaviour = this.#peer === undefined ? number : this.#peer.behaviours.get(number);
     return behaviour === undefined ? NO_ACTOR : this.#parts.standInFor(actor, behaviour);

@@ -4,6 +4,7 @@
  * (shard-holder.ts) know each other by frames only, as other nodes do.
  */
 import type { Lease } from '@ganglion/distribution/contract';
+import type { Key } from './border.js';
 import { ClusterWide } from './cluster-wide.js';
 import type { ClusterWideParts } from './cluster-wide.js';
 import { FrameKind } from './frame.js';
@@ -44,6 +45,13 @@ export class ClusterActors {
     else this.once.want(standIn, request.follows, request, stateBytes);
   }
 
+  /** Whom a stand-in follows, if it is one of theirs. */
+  keyOf(standIn: StandIn): Key | undefined {
+    const name = this.once.nameOf(standIn);
+    const text = name ?? this.routes.textOf(standIn);
+    return text === undefined ? undefined : { text, isName: name !== undefined };
+  }
+
   /** False for a frame of another kind. */
   receive(peer: Peer, frame: Frame): boolean {
     switch (frame.kind) {
@@ -51,7 +59,10 @@ export class ClusterActors {
       case FrameKind.shard: this.routes.held(peer, frame); return true;
       case FrameKind.close: this.routes.closing(peer, frame); return true;
       case FrameKind.closed: this.shards.closed(peer, frame); return true;
-      case FrameKind.key: this.routes.import(peer, frame); return true;
+      case FrameKind.key:
+        if (frame.detail !== 0) return this.once.receive(peer, frame);
+        this.routes.import(peer, frame);
+        return true;
       default: return this.once.receive(peer, frame);
     }
   }

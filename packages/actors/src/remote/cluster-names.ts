@@ -50,6 +50,7 @@ export class ClusterNames {
       const text = `the name ${name} is for an actor of another node, which has to register it`;
       throw new ActorsError('ACTORS_OPTION_INVALID', text);
     }
+    this.#claims.get(name)?.look();
     const known = this.#claims.get(name);
     const claim = known ?? new NameClaim(this.#parts, name, () => this.#claims.delete(name));
     this.#claims.set(name, claim);
@@ -107,6 +108,13 @@ class NameClaim implements Tenant {
     });
     whereabouts.ask(this.#key, () => this.#fail(this.#taken()));
     return this.#registered;
+  }
+
+  /** Its actor may have ended without this thread having heard of it yet. */
+  look(): void {
+    const { thread, whereabouts } = this.#parts;
+    const actor = this.#actor;
+    if (actor !== undefined && !thread.isAlive(actor.low, actor.high)) whereabouts.ended(actor);
   }
 
   unregister(): void {

@@ -71,10 +71,16 @@ export class ClusterWide {
     this.#whereabouts.ended(actor);
   }
 
+  /** See Whereabouts. */
+  nameOf(standIn: StandIn): string | undefined {
+    return this.#whereabouts.nameOf(standIn);
+  }
+
   /** False for a frame of another kind. */
   receive(peer: Peer, frame: Frame): boolean {
     if (frame.kind === FrameKind.seek) this.#whereabouts.sought(peer, frame);
     else if (frame.kind === FrameKind.located) this.#whereabouts.told(peer, frame);
+    else if (frame.kind === FrameKind.key) this.#whereabouts.import(peer, frame);
     else return false;
     return true;
   }

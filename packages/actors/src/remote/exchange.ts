@@ -25,6 +25,7 @@ import { Cargo } from './cargo.js';
 import { ClusterActors } from './cluster-actors.js';
 import { shipCorked } from './cork.js';
 import { Destinations } from './destinations.js';
+import { drain } from './drain.js';
 import type { ExchangeParts } from './exchange-parts.js';
 import { FrameKind, isRequest } from './frame.js';
 import type { Frame, FrameReader } from './frame.js';
@@ -84,7 +85,7 @@ export class Exchange {
       root,
       standInAt: (low) => this.#standIns.at(indexOfId(low)),
       standInFor: (actor, behaviour) => this.#standInFor(actor, behaviour),
-      keyFor: (peer, low) => this.clusterActors.routes.export(peer, low),
+      keyOf: (standIn) => this.clusterActors.keyOf(standIn),
     });
     const shapes = (this.#shapes = new Shapes(thread.directory));
     this.#attachments = new Attachments(thread);
@@ -197,7 +198,9 @@ export class Exchange {
 
   /** @throws what the seat throws if nobody can decide it */
   leave(): Promise<void> {
-    return this.clusterActors.leave(() => this.#parts.seat.leave());
+    const hasMail = (): boolean => this.#outgoing.hasMail;
+    return this.clusterActors.leave(() =>
+      drain(this.#thread, this.#peers, hasMail).then(() => this.#parts.seat.leave()));
   }
 
   async close(): Promise<void> {

@@ -60,7 +60,7 @@ export const FrameKind = Object.freeze({
   closed: 24,
   /** Find or start the sharded actor of behaviour `detail` whose type and key the payload says. */
   open: 25,
-  /** `low`, `high` stands for the sharded actor that the payload says, of behaviour `number`. */
+  /** `low`, `high`, of behaviour `number`, follows the payload: a key, or if `detail` a name. */
   key: 26,
   /** This word and a payload: another `tell` with the head of the one before, which has no rest. */
   repeat: 27,

@@ -7,6 +7,8 @@
  *   its payload or its answer cannot cross.
  * INCOMING-3 (CLUSTER-C8): the time that remains to an ask runs from its arrival. One whose time is
  *   over while it waits here is not delivered; one that a stand-in passes on takes the rest along.
+ * INCOMING-4: what has come is delivered, also when its node is gone. That gets no frame any more:
+ *   its next start would take an answer for that to an ask of its own.
  */
 import { deadlineAt } from '../asking.js';
 import { ActorsError, textOf } from '../errors.js';
@@ -115,7 +117,7 @@ export class IncomingMail {
     queue.bytes += reader.bytes;
     if (queue.isPaused || isBelow(queue, PAUSE)) return;
     queue.isPaused = true;
-    peer.send(FrameKind.pause, this.#border.actorOf(own.low, own.high));
+    peer.send(FrameKind.pause, this.#border.idHere(own));
   }
 
   /** Lets what waits go on, as far as there is room. False if there was none. */
@@ -128,7 +130,7 @@ export class IncomingMail {
         hasPut ||= queue.frames < frames;
         if (queue.isPaused && isBelow(queue, RESUME)) {
           queue.isPaused = false;
-          peer.send(FrameKind.resume, this.#border.actorOf(own.low, own.high));
+          peer.send(FrameKind.resume, this.#border.idHere(own));
         }
         if (queue.frames === 0) this.#queues.delete(key);
       }
@@ -164,13 +166,9 @@ export class IncomingMail {
     thread.mail.release(slot);
   }
 
-  /** Forgets what a node has asked and sent. */
+  /** A node is gone (INCOMING-4). */
   forget(peer: Peer): void {
-    for (const [key, queue] of this.#queues) {
-      if (queue.peer !== peer) continue;
-      this.#queues.delete(key);
-      for (const { reader } of queue.runs) this.#attachments.release(reader.attachment);
-    }
+    for (const queue of this.#queues.values()) if (queue.peer === peer) queue.isPaused = false;
     for (const [ticket, question] of this.#questions)
       if (question.peer === peer) this.#questions.delete(ticket);
   }
@@ -276,7 +274,7 @@ export class IncomingMail {
     }
     if (block !== 0) this.#attachments.settle(large, block, isSent);
     if (!isSent) throw new ActorsError('ACTORS_EXITED', 'the actor has ended');
-    if (isAsk)
+    if (isAsk && peer.state !== 'gone')
       this.#questions.set(this.#ticket, { peer, number: frame.number, result: message.result });
   }
 
@@ -298,7 +296,8 @@ export class IncomingMail {
   }
 
   #refuse(peer: Peer, frame: Frame, code: ActorsErrorCode, text: string): true {
-    if (frame.kind === FrameKind.ask) {
+    if (peer.state === 'gone') this.#thread.letters.count('waiting');
+    else if (frame.kind === FrameKind.ask) {
       const [detail, payload] = failedOutcome(code, text);
       peer.send(FrameKind.reply, { number: frame.number, detail, payload });
     } else peer.send(FrameKind.bounce, frame);

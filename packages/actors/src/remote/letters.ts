@@ -5,8 +5,8 @@
  * LETTER-1: only senders whose behaviour declares `returned` are named to the other node, so only
  *   they have a stand-in there.
  * LETTER-2: a letter is counted on the node where the message died, as every dead letter is.
- * LETTER-3 (ACTORS-W4): without room in the heap it comes without its payload. Without a slot it
- *   does not come, and is counted all the same.
+ * LETTER-3 (ACTORS-W4): without room in the heap it comes without its payload. Without a slot, or
+ *   long after its receiver's end, it does not come, and is counted all the same.
  */
 import { indexOfId } from '../actor-id.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
@@ -96,7 +96,7 @@ export class Letters {
     const behaviour = words[at + RECEIVER] - 1;
     const header = words[at + MESSAGE];
     const index = words[at + MESSAGE_INDEX];
-    const from = this.#border.actorOf(words[at + FROM_LOW], words[at + FROM_HIGH]);
+    const from = this.#border.idHere({ low: words[at + FROM_LOW], high: words[at + FROM_HIGH] });
     const carried = this.#carried(behaviour, index, header);
     const number = behaviour < 0 ? 0 : 1 + this.#border.tell(peer, behaviour);
     const { payload, rest, attachment } = this.#cargo.leave(peer, carried, slot);
@@ -132,8 +132,11 @@ export class Letters {
   returned(peer: Peer, frame: Frame, cause: DeadLetterCause): void {
     const key = idKey(frame.low, frame.high);
     const standIn = peer.standIns.get(key)?.[0] ?? peer.ended.get(key);
-    if (standIn === undefined) return;
     const thread = this.#thread;
+    if (standIn === undefined) {
+      thread.letters.count(cause);
+      return;
+    }
     const { detail } = frame;
     const index = detail & MESSAGE_MASK;
     const carried = this.#carried(standIn.behaviour, index, detail);

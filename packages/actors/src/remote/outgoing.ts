@@ -96,6 +96,13 @@ export class OutgoingMail {
     return this.#held.size > 0;
   }
 
+  /** True while mail has not left that a node which answers could take. */
+  get hasMail(): boolean {
+    const { notices, runQueue } = this.#thread.mail;
+    const isHeld = [...this.#held].some(({ peer }) => peer.state === 'alive');
+    return isHeld || notices.hasReady || runQueue.size > 0;
+  }
+
   /** A stand-in has ended. */
   forget(standIn: StandIn): void {
     this.#held.delete(standIn);

@@ -39,7 +39,7 @@ export class Peer implements PackTarget {
   state: Neighbour['state'];
   /** Behaviours that it was told of, by their index here. */
   readonly told = new Set<number>();
-  /** Stand-ins of keys that it was told of (SHARD-6). */
+  /** Stand-ins of keys and names that it was told of (SHARD-6, WHEREABOUTS-4). */
   toldKeys = new WeakSet<StandIn>();
   /** Stand-ins here for the same actors as some there, by the `idKey` of those. */
   readonly keys = new Map<number, IdWords>();
@@ -47,10 +47,12 @@ export class Peer implements PackTarget {
   readonly behaviours = new Map<number, number | undefined>();
   /** By `idKey` of the actor (STAND-IN-1). */
   readonly standIns = new Map<number, readonly StandIn[]>();
-  /** The last ENDED_MAX stand-ins that ended, by `idKey` of their actors. */
+  /** The last ENDED_MAX stand-ins that ended, by `idKey` of their actors; all that end with it. */
   readonly ended = new Map<number, StandIn>();
   /** Watches actors of this node on its behalf (watches.ts); made at the first. */
   deputy: IdWords | undefined;
+  /** Bytes of all parcels so far. */
+  givenBytes = 0;
   readonly #seat: PeerParts['seat'];
   readonly #pack: Pack;
   readonly #onFull: () => void;
@@ -74,7 +76,7 @@ export class Peer implements PackTarget {
   /** Remembers a stand-in, for letters that come after its end. */
   remember(key: number, standIn: StandIn): void {
     this.ended.set(key, standIn);
-    if (this.ended.size <= ENDED_MAX) return;
+    if (this.ended.size <= ENDED_MAX || this.state === 'gone') return;
     for (const oldest of this.ended.keys()) {
       this.ended.delete(oldest);
       return;
@@ -102,6 +104,7 @@ export class Peer implements PackTarget {
   }
 
   push(parcel: Parcel): void {
+    this.givenBytes += bytesOf(parcel);
     this.#waiting.push(parcel);
     this.flush();
     if (this.waits) this.#onFull();
@@ -128,6 +131,12 @@ export class Peer implements PackTarget {
     return !this.waits && this.#seat.bufferedBytes(this.id) === 0;
   }
 
+  /** Of `givenBytes`, the first so many have arrived or come back. */
+  get arrivedBytes(): number {
+    const waiting = this.#waiting.reduce((bytes, parcel) => bytes + bytesOf(parcel), 0);
+    return this.givenBytes - waiting - this.#seat.bufferedBytes(this.id);
+  }
+
   /** Sends what waits, as far as there is room. */
   flush(): void {
     if (!this.waits) return;
@@ -143,6 +152,10 @@ export class Peer implements PackTarget {
       this.#waiting.splice(0, sent);
     }
   }
+}
+
+function bytesOf({ frames, attachment }: Parcel): number {
+  return frames.length + (attachment?.length ?? 0);
 }
 
 /** An id without its node, as one number. */

@@ -110,7 +110,7 @@ export class Requests {
         : this.#find(frame, behaviour);
       if (found === undefined) this.#miss(peer, frame, 'noActor', 'no actor has the name');
       else {
-        const actor = this.#parts.border.actorOf(found.low, found.high);
+        const actor = this.#parts.border.idHere(found);
         const detail = frame.kind === FrameKind.spawn ? 1 : 0;
         peer.send(FrameKind.found, { ...actor, number: frame.number, detail });
       }

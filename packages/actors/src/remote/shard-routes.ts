@@ -9,11 +9,8 @@
  *   another one is known. So per reference the order holds across a move.
  * SHARD-6: a reference that goes to another node names the key there, not the actor.
  */
-import { indexOfId } from '../actor-id.js';
-import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { decodeUtf8 } from '../utf8.js';
-import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import { idKey } from './peer.js';
@@ -30,7 +27,6 @@ const RETRY_MS = 100;
 
 export interface ShardRoutesParts {
   readonly thread: ActorThread;
-  readonly border: Border;
   readonly standIns: StandIns;
   readonly requests: Requests;
 }
@@ -136,22 +132,9 @@ export class ShardRoutes {
       if (holder?.peer === peer) holder.isOpen = false;
   }
 
-  /**
-   * What a reference to a key's actor is called on its way to a node: this node's stand-in, of
-   * which that node has been told whom it stands for. Undefined for other references.
-   */
-  export(peer: Peer, low: number): IdWords | undefined {
-    const { standIns, border } = this.#parts;
-    const standIn = standIns.at(indexOfId(low));
-    const target = standIn && this.#targets.get(standIn);
-    if (standIn?.low !== low || target === undefined) return undefined;
-    const own = border.idHere(standIn);
-    if (!peer.toldKeys.has(standIn)) {
-      peer.toldKeys.add(standIn);
-      const payload = new TextEncoder().encode(target.text);
-      peer.send(FrameKind.key, { ...own, number: border.tell(peer, standIn.behaviour), payload });
-    }
-    return own;
+  /** Type and key of a stand-in that follows one, as `keyText` has made them. */
+  textOf(standIn: StandIn): string | undefined {
+    return this.#targets.get(standIn)?.text;
   }
 
   /** A node says for whom one of its stand-ins stands, which will come as a reference. */

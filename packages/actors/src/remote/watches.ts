@@ -103,7 +103,7 @@ export class Watches {
     }
     const watched = this.#watched.get(idKey(own.low, own.high));
     if (watched !== undefined) Object.assign(watched, { reason, incarnation });
-    const actor = this.#border.actorOf(own.low, own.high);
+    const actor = this.#border.idHere(own);
     peer.send(FrameKind.exit, { ...actor, number: incarnation, detail: reasonNumber(reason) });
   }
 
@@ -115,7 +115,7 @@ export class Watches {
     peers?.delete(peer);
     if (peers?.size === 0) this.#watched.delete(key);
     peer.send(FrameKind.end, {
-      ...this.#border.actorOf(own.low, own.high),
+      ...this.#border.idHere(own),
       number: incarnation,
       detail: reasonNumber(reason),
       payload: new TextEncoder().encode(text),

@@ -7,6 +7,7 @@
  * WHEREABOUTS-2: of two actors the later has the higher epoch of a lease or, on one node, the
  *   higher number. What is told late of an earlier one changes nothing.
  * WHEREABOUTS-3: references outlive their actor. Their mail waits until the next one is known.
+ * WHEREABOUTS-4: one that goes to another node follows the name there too.
  */
 import type { ActorThread } from '../thread.js';
 import type { IdWords } from '../spawn.js';
@@ -24,6 +25,8 @@ export interface WhereaboutsParts {
   readonly thread: ActorThread;
   readonly border: Border;
   readonly standIns: StandIns;
+  /** This node. */
+  readonly self: Peer;
   /** The actor of a stand-in has ended, and another will be found. */
   readonly unbind: (standIn: StandIn, exit: ToldExit) => void;
   /** Every node that is known, this one included. */
@@ -142,6 +145,24 @@ export class Whereabouts {
     if (known === undefined)
       for (const peer of this.#parts.peers()) this.#seek(peer, name, FOLLOWS);
     else if (known.latest?.hasEnded === false) this.#bind(standIn, known.latest);
+  }
+
+  /** What a stand-in follows, if it does. */
+  nameOf(standIn: StandIn): string | undefined {
+    return this.#byStandIn.get(standIn);
+  }
+
+  /** A node says which name one of its stand-ins follows, which will come as a reference. */
+  import(peer: Peer, { low, high, number, payload }: Frame): void {
+    const { standIns, self } = this.#parts;
+    const behaviour = peer.behaviours.get(number);
+    if (behaviour === undefined) return;
+    const name = decodeUtf8(payload);
+    const known = [...this.#followed.get(name)?.standIns ?? []]
+      .find((standIn) => standIn.behaviour === behaviour);
+    const standIn = known ?? standIns.reserve(self, behaviour);
+    if (known === undefined) this.follow(name, standIn);
+    peer.keys.set(idKey(low, high), standIn);
   }
 
   /** Asks every node for the actor of a name. @param found called once if one has it */

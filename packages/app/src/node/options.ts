@@ -38,7 +38,10 @@ export interface NodeOptions {
    * @default none: then the node listens only where no other machine reaches it
    */
   readonly secretFile?: string;
-  /** Folder of what must outlive a restart. A node that lost it is another node. */
+  /**
+   * Folder of what must outlive a restart. A node that lost it is another node. A second process is
+   * refused it; two nodes of one process are not kept apart, and must have a folder each.
+   */
   readonly folder: string;
   /**
    * URL of a folder: nodes know behaviours by the paths of their modules below it, so it holds the

@@ -1,0 +1,27 @@
+/**
+ * What a node does before it leaves: the others take nothing more from one that is gone.
+ *
+ * DRAIN-1: mail that was sent before has arrived at the nodes that answer, or the time of an ask
+ *   has passed. What is sent meanwhile does not put that off, unless it leaves no pause at all.
+ */
+import type { ActorThread } from '../thread.js';
+import type { Peers } from './peers.js';
+
+const LOOK_MS = 2;
+
+/** @param hasMail true while some waits in the mailboxes of stand-ins */
+export async function drain(
+  { clock, timers, askTimeoutMs }: Pick<ActorThread, 'clock' | 'timers' | 'askTimeoutMs'>,
+  peers: Peers,
+  hasMail: () => boolean,
+): Promise<void> {
+  const endMs = clock.monotonicMs() + askTimeoutMs;
+  const waitWhile = async (holds: () => boolean): Promise<void> => {
+    while (holds() && clock.monotonicMs() < endMs) await timers.sleep(LOOK_MS);
+  };
+  await waitWhile(hasMail);
+  peers.flush();
+  const marks = peers.all.map((peer) => ({ peer, bytes: peer.givenBytes }));
+  await waitWhile(() =>
+    marks.some(({ peer, bytes }) => peer.state === 'alive' && peer.arrivedBytes < bytes));
+}

@@ -1,0 +1,213 @@
+/** References that pass through a third node, and mail of a node that goes. */
+import { expect, test } from 'vitest';
+import { actor } from '../behaviour.js';
+import type { ActorRef } from '../contract/ref.js';
+import { countDeadLetters } from '../dead-letters.js';
+import { ref, reply, u32, value } from '../kinds.js';
+import { child, supervisor } from '../supervisor-spec.js';
+import type { SteppedEnd } from '../testing/end.js';
+import { steppedCluster } from '../testing/stepped-cluster.js';
+import type { SteppedCluster } from '../testing/stepped-cluster.js';
+
+export const Tally = actor(import.meta.url, 'Tally', {
+  state: { count: u32 },
+  messages: { add: {}, get: reply(u32), fail: {}, end: {} },
+  receive: {
+    add: (self) => void (self.state.count += 1),
+    get: (self, message) => message.reply(self.state.count),
+    fail: () => { throw new Error('as told'); },
+    end: (self) => self.stop(),
+  },
+});
+
+/** Monitors what it is handed, and tells it again whenever it is poked. */
+export const Keeper = actor(import.meta.url, 'Keeper', {
+  init: () => ({ downs: [] as string[], poke: (): void => undefined }),
+  messages: { keep: { tally: ref<typeof Tally>() }, poke: {}, downs: reply(value<string[]>()) },
+  receive: {
+    keep: (self, { tally }) => {
+      self.monitor(tally);
+      self.state.poke = () => tally.tell.add();
+    },
+    poke: (self) => self.state.poke(),
+    downs: (self, message) => message.reply(self.state.downs),
+  },
+  down: (self, { reason }) => void self.state.downs.push(reason),
+});
+
+/** Tells many at once, and counts what comes back. */
+export const Crier = actor(import.meta.url, 'Crier', {
+  state: { back: u32 },
+  messages: { cry: value<readonly ActorRef<typeof Tally>[]>(), back: reply(u32) },
+  receive: {
+    cry: (_self, message) => message.value.forEach((tally) => tally.tell.add()),
+    back: (self, message) => message.reply(self.state.back),
+  },
+  returned: (self) => void (self.state.back += 1),
+});
+
+function cluster(...nodes: string[]): SteppedCluster {
+  return steppedCluster(nodes, { behaviours: [Tally, Keeper], workers: 1 });
+}
+
+async function settled<T>(nodes: SteppedCluster, promise: Promise<T>): Promise<T> {
+  promise.catch(() => undefined);
+  await nodes.settle();
+  return promise;
+}
+
+async function pass(nodes: SteppedCluster, ms: number): Promise<void> {
+  for (let passed = 0; passed < ms; passed += 1) {
+    await nodes.settle();
+    await nodes.system('a').time.run(1);
+  }
+  await nodes.settle();
+}
+
+/** Steps these ends alone, for as long as they have work. */
+function stepOnly(ends: readonly SteppedEnd[]): void {
+  for (let end; (end = ends.find(({ hasWork }) => hasWork)) !== undefined;) end.step();
+}
+
+test('BORDER-4: the exit of an actor that was handed on unresolved is its own', async () => {
+  const nodes = cluster('a', 'b', 'c');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const [ofHealthy, ofFailing] = [a.spawnOn('c', Keeper), a.spawnOn('c', Keeper)];
+  // One of them has the index that the failing one has on its node.
+  for (let n = 0; n < 8; n += 1) ofHealthy.tell.keep({ tally: a.spawn(0, Tally) });
+  const spec = supervisor({ children: [child('x', Tally)] });
+  const tree = await settled(nodes, b.supervise('T', spec));
+  b.main.names.register('x', tree.ref('x'));
+  ofFailing.tell.keep({ tally: a.actorOn('b', 'x', Tally) });
+  stepOnly(nodes.ends.filter((end) => !b.ends.includes(end)));
+  await nodes.settle();
+  tree.ref('x').tell.fail();
+  await nodes.settle();
+  expect(await settled(nodes, ofFailing.ask.downs())).toEqual(['crashed']);
+  expect(await settled(nodes, ofHealthy.ask.downs())).toEqual([]);
+});
+
+test('BORDER-4: a name that a node gave to an actor of another is found', async () => {
+  const nodes = cluster('a', 'b', 'c');
+  const a = nodes.system('a');
+  const tally = a.spawnOn('b', Tally, { count: 5 });
+  await nodes.settle();
+  a.main.names.register('x', tally);
+  for (const node of ['a', 'b', 'c'])
+    expect(await settled(nodes, nodes.system(node).actorOn('a', 'x', Tally).ask.get())).toBe(5);
+});
+
+test('SHARD-6: a key is not taken for an actor of a third node with the same index', async () => {
+  const nodes = cluster('a', 'b', 'c');
+  const a = nodes.system('a');
+  const keeper = a.spawnOn('c', Keeper);
+  keeper.tell.keep({ tally: a.actorInCluster('nobody', Tally) });
+  const tallies = Array.from({ length: 8 }, () => a.spawnOn('b', Tally));
+  await nodes.settle();
+  for (const tally of tallies) {
+    keeper.tell.keep({ tally });
+    keeper.tell.poke();
+    await nodes.settle();
+    expect(await settled(nodes, tally.ask.get())).toBe(1);
+  }
+});
+
+test('WHEREABOUTS-4: a singleton that was handed on outlives its start and its giver', async () => {
+  const nodes = cluster('a', 'b', 'c');
+  const [a, b, c] = [nodes.system('a'), nodes.system('b'), nodes.system('c')];
+  const tally = b.singleton('tally', Tally);
+  await nodes.settle();
+  const given = a.singleton('tally', Tally);
+  const keeper = c.spawn(0, Keeper);
+  c.main.names.register('keeper', keeper);
+  await nodes.settle();
+  expect(given.id.node).toBe(2);
+  a.actorOn('c', 'keeper', Keeper).tell.keep({ tally: given });
+  await nodes.settle();
+  nodes.change('a', 'gone');
+  tally.tell.fail();
+  await pass(nodes, 50);
+  keeper.tell.poke();
+  await nodes.settle();
+  expect(await settled(nodes, tally.ask.get())).toBe(1);
+});
+
+test('INCOMING-4: mail that waits for room is handled, though its node is gone', async () => {
+  const nodes = cluster('a', 'b');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const tallies = [b.spawn(0, Tally), b.spawn(0, Tally)] as const;
+  const [lasting, ending] = tallies.map((tally, n) => {
+    b.main.names.register(`tally ${n}`, tally);
+    return a.actorOn('b', `tally ${n}`, Tally);
+  });
+  await nodes.settle();
+  ending?.tell.end();
+  const links = nodes.ends.filter(({ name }) => !name.includes('worker'));
+  for (let n = 0; n < 1_000; n += 1) {
+    for (const tally of [lasting, ending]) tally?.tell.add();
+    for (const end of links) if (end.hasWork) end.step();
+  }
+  stepOnly(links.filter(({ name }) => name.includes('link')));
+  nodes.change('a', 'gone');
+  await pass(nodes, 50);
+  expect(await settled(nodes, tallies[0].ask.get())).toBe(1_000);
+  expect(countDeadLetters(b.memory).waiting).toBe(1_000);
+});
+
+test('DRAIN-1: what a node sent before it leaves arrives', async () => {
+  const nodes = cluster('a', 'b');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const own = b.spawn(0, Tally);
+  b.main.names.register('tally', own);
+  const tally = a.actorOn('b', 'tally', Tally);
+  await nodes.settle();
+  for (let n = 0; n < 100; n += 1) tally.tell.add();
+  const left = a.leave();
+  // Its own threads and time go on, while the link stands still.
+  for (let ms = 0; ms < 20; ms += 1) await a.settle().then(() => a.time.run(1));
+  await pass(nodes, 10);
+  await left;
+  expect(await settled(nodes, own.ask.get())).toBe(100);
+});
+
+test('DRAIN-1: a node whose mail does not arrive leaves after the time of an ask', async () => {
+  const nodes = cluster('a', 'b');
+  const a = nodes.system('a');
+  const tally = a.spawnOn('b', Tally);
+  await nodes.settle();
+  tally.tell.add();
+  let hasLeft = false;
+  void a.leave().then(() => (hasLeft = true));
+  await a.settle().then(() => a.time.run(4_900));
+  expect(hasLeft).toBe(false);
+  await a.time.run(200).then(() => a.settle());
+  expect(hasLeft).toBe(true);
+});
+
+test('CLUSTER-C8: letters come back from any number of actors of a node that is gone', async () => {
+  const sizes = { workers: 1, maxActors: 2_000, relations: 2_000 };
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Tally, Crier], ...sizes });
+  const a = nodes.system('a');
+  const tallies = Array.from({ length: 1_500 }, () => a.spawnOn('b', Tally));
+  await nodes.settle();
+  nodes.change('b', 'suspect');
+  const crier = a.spawn(0, Crier);
+  crier.tell.cry(tallies);
+  await nodes.settle();
+  nodes.change('b', 'gone');
+  await nodes.settle();
+  expect(await settled(nodes, crier.ask.back())).toBe(1_500);
+  expect(countDeadLetters(a.memory).notDelivered).toBe(1_500);
+});
+
+test('CLUSTER-NAME-3: a name is free as soon as its actor is seen to have ended', async () => {
+  const nodes = cluster('a');
+  const a = nodes.system('a');
+  const [first, next] = [a.spawn(0, Tally), a.spawn(0, Tally, { count: 2 })];
+  await settled(nodes, a.registerInCluster('tally', first));
+  first.tell.end();
+  a.step(0);
+  expect(first.alive).toBe(false);
+  await settled(nodes, a.registerInCluster('tally', next));
+  expect(await settled(nodes, a.actorInCluster('tally', Tally).ask.get())).toBe(2);
+});

@@ -138,13 +138,14 @@ export interface Consensus {
   readonly name: string;
   /**
    * The bytes are copied.
-   * @throws DistributionError DISTRIBUTION_COMMAND_TOO_LARGE
+   * @throws DistributionError DISTRIBUTION_COMMAND_TOO_LARGE; DISTRIBUTION_OPTION_INVALID for what
+   *   is no Uint8Array
    */
   propose(command: Uint8Array): Promise<number>;
   read(): Promise<void>;
   /**
    * @throws DistributionError DISTRIBUTION_COMPACTED while iterating, if the next command to yield
-   *   is older than what is retained.
+   *   is older than what is retained. A reader that waits gets all of a burst that is larger.
    */
   committed(from: number): AsyncIterable<Committed>;
   /**

@@ -48,3 +48,18 @@ it('no more bytes are retained than the limit, without the lengths of commands',
   history.append(Buffer.from('d'));
   expect(history.retained().map(textsOf)).toEqual([['bb', 'c'], ['d']]);
 });
+
+it('a reader that waits misses nothing of a burst; one that has had its turn may', async () => {
+  const history = new History({ retainedMax: 2, retainedBytesMax: 100 });
+  const reader = history.readFrom(1);
+  const next = async (): Promise<string> =>
+    Buffer.from((await reader.next()).value?.command ?? []).toString();
+  const first = next();
+  for (const texts of [['a', 'b'], ['c'], ['d', 'e', 'f']]) history.appendAll(packed(...texts));
+  expect(history.firstIndex).toBe(5);
+  const found = [await first];
+  history.appendAll(packed('g', 'h', 'i'));
+  while (found.length < 6) found.push(await next());
+  expect(found.join('')).toBe('abcdef');
+  await expect(next()).rejects.toMatchObject({ code: 'DISTRIBUTION_COMPACTED' });
+});

@@ -3,7 +3,8 @@
  * who wait for its next command. It is kept in memory only.
  *
  * Invariants: (1) the retained commands have consecutive indices, the last of them `length`; (2)
- * the window never holds more than its limits; (3) nobody waits once it is ended.
+ * the window never holds more than its limits; (3) nobody waits once it is ended; (4) a reader that
+ * waits misses nothing of what comes before its next turn, however much that is.
  */
 import type { Committed } from './contract.js';
 import { copyOf } from './copy-of.js';
@@ -35,7 +36,8 @@ export class History {
   #bytes = 0;
   #length = 0;
   #ended = false;
-  #waiting: (() => void)[] = [];
+  /** For each reader that waits: the runs that have come since, and what resumes it. */
+  readonly #waiters = new Map<Run[], () => void>();
 
   constructor(limits: HistoryLimits) {
     this.#limits = limits;
@@ -99,12 +101,17 @@ export class History {
   async *readFrom(from: number): AsyncGenerator<Committed, void> {
     let bytes: Uint8Array = new Uint8Array();
     let at = 0;
+    /** Runs that came while it waited, the next one last; it reads them though they be dropped. */
+    let came: Run[] = [];
+    let cameUntil = 0;
     for (let index = from; ; index += 1) {
       while (index > this.#length) {
         if (this.#ended) return;
-        await new Promise<void>((resolve) => this.#waiting.push(resolve));
+        came = (await this.#next()).toReversed();
+        cameUntil = this.#length;
       }
-      if (index < this.#firstIndex) {
+      if (came.at(-1)?.first === index) [bytes, at] = [(came.pop() as Run).bytes, 0]; // it is there
+      else if (index < this.#firstIndex && (index > cameUntil || at === bytes.length)) {
         const message =
           `command ${index} is no longer retained, the oldest is ${this.#firstIndex}`;
         throw new DistributionError('DISTRIBUTION_COMPACTED', message);
@@ -115,9 +122,19 @@ export class History {
     }
   }
 
+  /** Waits for a change, and gives the runs that came until the caller's turn. */
+  async #next(): Promise<readonly Run[]> {
+    const runs: Run[] = [];
+    await new Promise<void>((resume) => this.#waiters.set(runs, resume));
+    this.#waiters.delete(runs);
+    return runs;
+  }
+
   #add({ count, bytes }: Packed): void {
     if (count === 0) return;
-    this.#runs.push({ first: this.#length + 1, count, bytes });
+    const run = { first: this.#length + 1, count, bytes };
+    this.#runs.push(run);
+    for (const runs of this.#waiters.keys()) runs.push(run);
     this.#length += count;
     this.#bytes += sizeOf({ count, bytes });
   }
@@ -152,9 +169,6 @@ export class History {
   }
 
   #wake(): void {
-    if (this.#waiting.length === 0) return;
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resume of waiting) resume();
+    for (const resume of this.#waiters.values()) resume();
   }
 }

@@ -48,6 +48,7 @@ export class ClusterNode implements Cluster {
   #isOver = false;
   /** Ends the wait of a node that leaves for the others to go on without it. */
   #letGo: (() => void) | undefined;
+  #left: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
   readonly ended: Promise<Error | undefined>;
   #onEnded: (reason: Error | undefined) => void = () => undefined;
@@ -175,7 +176,11 @@ export class ClusterNode implements Cluster {
     return () => void this.#listeners.delete(listener);
   }
 
-  async leave(): Promise<void> {
+  leave(): Promise<void> {
+    return (this.#left ??= this.#leave().finally(() => (this.#left = undefined)));
+  }
+
+  async #leave(): Promise<void> {
     const { start, consensus } = this.#parts;
     const { id, boot } = start;
     await consensus.read(); // or the decision might be made much later, when it is unwanted
@@ -381,7 +386,8 @@ export class ClusterNode implements Cluster {
   async #stop(reason: Error | undefined): Promise<void> {
     this.#timer?.cancel();
     this.#letGo?.();
-    this.#stopping ??= this.#parts.close().finally(() => this.#onEnded(reason));
+    this.#stopping ??= this.#parts.close().then(() => this.#log.saved())
+      .finally(() => this.#onEnded(reason));
     await this.#stopping;
   }
 }

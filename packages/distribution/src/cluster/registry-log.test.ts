@@ -1,5 +1,7 @@
+import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import { memoryStorage } from '@ganglion/runtime';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Consensus } from '../contract.js';
 import { single } from '../single/single.js';
 import type { NodeStart, RegistryChange } from './registry.js';
@@ -59,5 +61,24 @@ it.each([0x93, 0xc1])('a copy that holds something else is refused: %i', async (
   await expect(new RegistryLog(storage, () => undefined).load()).rejects.toMatchObject({
     code: 'DISTRIBUTION_NODE_CORRUPT',
     message: 'cluster/registry in the storage memory is not what a node writes',
+  });
+});
+
+describe('REGISTRY-LOG-2', () => {
+  it('reads on while the disk takes its time, and ends when that fails', async () => {
+    const consensus = single({ id: 'a', retainedMax: 2 });
+    const storage = memoryStorage();
+    let fail: (error: Error) => void = assert.fail;
+    vi.spyOn(storage, 'replace').mockReturnValue(new Promise((_, reject) => (fail = reject)));
+    const log = new RegistryLog(storage, () => undefined);
+    const following = log.follow(consensus);
+    await log.reached(await join(consensus, 'a'));
+    await setImmediate();
+    await Promise.all(['b', 'c', 'd', 'e'].map((id) => join(consensus, id)));
+    await setImmediate();
+    expect([ids(log), log.isBehind]).toEqual(['abcde', false]);
+    fail(new Error('no room'));
+    await expect(following).rejects.toThrow('no room');
+    await consensus.stop();
   });
 });

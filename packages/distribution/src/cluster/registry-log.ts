@@ -3,6 +3,8 @@
  *
  * REGISTRY-LOG-1: the log forgets old commands, the copy does not need them: after a restart only
  *   what came later is read. Who has missed more takes the registry of another node over.
+ * REGISTRY-LOG-2: reading never waits for the disk. A burst could else be forgotten before any node
+ *   has read it.
  */
 import { createHash } from 'node:crypto';
 import { msgpackCodec, RuntimeError } from '@ganglion/runtime';
@@ -72,6 +74,10 @@ export class RegistryLog {
   #isBehind = false;
   #waiting: { readonly index: number; readonly resolve: () => void }[] = [];
   #restored: () => void = () => undefined;
+  /** Resolves when the saves so far have ended. One that has not begun takes in all later ones. */
+  #saved: Promise<void> = Promise.resolve();
+  #isSaveDue = false;
+  #failed: (error: unknown) => void = () => undefined;
 
   /** @param changed told of each change, in the order of the log */
   constructor(storage: Storage, changed: (change: RegistryChange) => void) {
@@ -103,6 +109,7 @@ export class RegistryLog {
 
   /** Removes the copy on disk: the next start takes another node's. */
   async forget(): Promise<void> {
+    await this.#saved;
     await this.#storage.remove(FILE);
   }
 
@@ -130,13 +137,25 @@ export class RegistryLog {
     this.#restored();
   }
 
-  /** Reads the log until the consensus stops. */
-  async follow(consensus: Consensus): Promise<void> {
+  /** Reads the log until the consensus stops, or the disk fails. */
+  follow(consensus: Consensus): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#failed = reject;
+      this.#read(consensus).then(() => this.#saved).then(resolve, reject);
+    });
+  }
+
+  /** Resolves when the copy on disk has what is due. */
+  saved(): Promise<void> {
+    return this.#saved;
+  }
+
+  async #read(consensus: Consensus): Promise<void> {
     for (;;) {
       try {
-        if (this.#index > this.#savedIndex) await this.#save();
+        if (this.#index > this.#savedIndex) this.#save();
         for await (const { index, command } of consensus.committed(this.#index + 1)) {
-          if (index > this.#index) await this.#apply(index, command);
+          if (index > this.#index) this.#apply(index, command);
         }
         return;
       } catch (error) {
@@ -155,7 +174,7 @@ export class RegistryLog {
     await new Promise<void>((resolve) => this.#waiting.push({ index, resolve }));
   }
 
-  async #apply(index: number, bytes: Uint8Array): Promise<void> {
+  #apply(index: number, bytes: Uint8Array): void {
     const command = decodeCommand(bytes);
     const changes = command === undefined ? [] : this.registry.apply(command);
     if (changes.length > 0) this.#changedIndex = index;
@@ -163,13 +182,18 @@ export class RegistryLog {
     this.#unsavedBytes += bytes.length;
     changes.forEach(this.#changed);
     const isDue = index >= this.#savedIndex + SAVE_EVERY || this.#unsavedBytes >= SAVE_EVERY_BYTES;
-    if (isDue || changes.length > 0) await this.#save();
+    if (isDue || changes.length > 0) this.#save();
   }
 
-  async #save(): Promise<void> {
+  #save(): void {
     this.#savedIndex = this.#index;
     this.#unsavedBytes = 0;
-    await this.#storage.replace(FILE, codec.encode(this.snapshot));
+    if (this.#isSaveDue) return;
+    this.#isSaveDue = true;
+    this.#saved = this.#saved.then(() => {
+      this.#isSaveDue = false;
+      return this.#storage.replace(FILE, codec.encode(this.snapshot));
+    }).catch((error: unknown) => this.#failed(error));
   }
 
   #reach(index: number): void {

@@ -3,9 +3,10 @@
  * join, and founds a cluster if that is its part (seekers.ts).
  *
  * ENTRANCE-1 (CLUSTER-C1): a node founds only after each address that it asked has said that it has
- *   no cluster, or cannot be reached; not while a member without a leader says that it has one.
+ *   no cluster, or cannot be reached; not while a member without a leader says that it has one,
+ *   discovery fails, an address is none, or who is there refuses the handshake.
  */
-import { textOf } from '@ganglion/runtime';
+import { RuntimeError, textOf } from '@ganglion/runtime';
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import type { ClusterMessage, RegistrySnapshot } from './messages.js';
@@ -113,7 +114,8 @@ export class Entrance {
 
   /** No connection could be made. */
   failed(address: string, error: unknown): void {
-    this.#settled.add(address);
+    if (isAbsence(error)) this.#settled.add(address);
+    else this.#settled.delete(address);
     this.#failure = `; last: ${textOf(error)}`;
     const cause = error instanceof Error ? error.cause : undefined;
     // A port that refuses this node says what an operator must correct.
@@ -143,7 +145,7 @@ export class Entrance {
 
   /** Whether this node founds the cluster now; if it is to follow another, it does from now on. */
   async #mayFound(): Promise<boolean> {
-    const { disk, founders } = this.#parts;
+    const { disk, founders, seedList } = this.#parts;
     if (founders === Infinity || disk.record.follows !== '') return false;
     const { better } = this.#seekers;
     if (better !== undefined) {
@@ -151,7 +153,8 @@ export class Entrance {
       this.#seekers.follow(better);
       return false;
     }
-    const isAnswered = this.#addresses.every((address) => this.#settled.has(address));
+    const isAnswered = !seedList.hasFailed &&
+      this.#addresses.every((address) => this.#settled.has(address));
     return isAnswered && this.#joined === undefined && this.#seekers.followers >= founders;
   }
 
@@ -170,4 +173,11 @@ export class Entrance {
     return new DistributionError('DISTRIBUTION_CLUSTER_UNREACHABLE',
       `${what} within ${waitedMs} ms; asked: ${seedList.account}${this.#failure}`);
   }
+}
+
+/** False for an address that is none, and for a listener whose TLS does not take this node's. */
+function isAbsence(error: unknown): boolean {
+  if (!(error instanceof RuntimeError)) return true;
+  const { code = '' }: Partial<NodeJS.ErrnoException> = error.cause ?? {};
+  return error.code !== 'RUNTIME_TRANSPORT_ADDRESS' && !/^EPROTO$|SSL|TLS|CERT|VERIFY/.test(code);
 }

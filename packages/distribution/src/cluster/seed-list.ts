@@ -25,6 +25,11 @@ export class SeedList {
     return this.#addresses;
   }
 
+  /** True if discovery gave no answer the last time. */
+  get hasFailed(): boolean {
+    return this.#failure !== '';
+  }
+
   /** What was asked, and why it gave nothing if it failed; for messages to people. */
   get account(): string {
     return `${this.#discovery.name}${this.#failure}`;

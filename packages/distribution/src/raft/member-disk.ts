@@ -24,14 +24,27 @@ export async function openDisk({ storage, founders, earlierBoots }: {
     throw new DistributionError('DISTRIBUTION_STORAGE_IN_USE',
       `another member of a group has the storage ${storage.place}: ${lock.holder}`);
   }
+  let opened: RaftStore | undefined;
   try {
+    // The log comes first, then the boot, then what the log holds: so each proves the one before.
+    const hasBoot = await storage.read(BOOT_FILE) !== undefined;
+    if (hasBoot && (await storage.list(`${NAME}/log-`)).length === 0)
+      throw missing(`${NAME}/log-*`, 'this member would forget what it promised');
+    const store = (opened = await RaftStore.open({ storage, name: NAME, founders }));
+    if (!hasBoot && store.stored.hardState.term > 0)
+      throw missing(BOOT_FILE, 'the group would take this start for an earlier one');
     const boot = await nextBoot(storage, earlierBoots);
-    const store = await RaftStore.open({ storage, name: NAME, founders });
     return { store, boot, close: () => store.close().finally(() => lock.release()) };
   } catch (error) {
+    await Promise.allSettled([opened?.close()]);
     await lock.release();
     throw error;
   }
+}
+
+function missing(file: string, without: string): DistributionError {
+  const message = `${file} is missing: without it ${without}`;
+  return new DistributionError('DISTRIBUTION_LOG_CORRUPT', message);
 }
 
 /**
@@ -40,11 +53,6 @@ export async function openDisk({ storage, founders, earlierBoots }: {
  */
 export async function nextBoot(storage: Storage, earlier: number): Promise<number> {
   const bytes = await storage.read(BOOT_FILE);
-  if (bytes === undefined && (await storage.list(`${NAME}/log-`)).length > 0) {
-    const message = `${BOOT_FILE} is missing: without it the group would take this start for an ` +
-      'earlier one';
-    throw new DistributionError('DISTRIBUTION_LOG_CORRUPT', message);
-  }
   const text = bytes === undefined ? String(earlier) : new TextDecoder().decode(bytes);
   const boot = Number(text) + 1;
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(boot)) {

@@ -181,3 +181,15 @@ it.each(['raft/snapshot', 'raft/log-2'])('RAFT-STORE-2: is not opened without %s
   });
   expect(await storage.list('raft/')).toEqual(left);
 });
+
+it('a snapshot with any one byte changed is refused', async () => {
+  const storage = memoryStorage();
+  const store = await open(storage);
+  for (const step of STEPS) await step(store);
+  await store.close();
+  const file = await storage.read('raft/snapshot') ?? new Uint8Array(1);
+  for (const [at, byte] of file.entries()) {
+    await storage.replace('raft/snapshot', file.with(at, byte ^ 8));
+    await expect(open(storage)).rejects.toThrow('raft/snapshot is not what a Raft node writes');
+  }
+});

@@ -8,6 +8,7 @@
  *   file. While that is written, saves go to the old log and to the new one.
  */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import type { Log, Storage } from '@ganglion/runtime/contract';
 import type { Form } from '../binary.js';
 import {
@@ -31,7 +32,7 @@ const recordForm: Form<StoredRecord> = record({
   hardState: optional(hardStateForm), entries: listOf(entryForm),
 });
 
-/** The snapshot's file. */
+/** The snapshot's file, which ends with the SHA-256 of this. */
 interface SnapshotFile {
   readonly log: number;
   readonly snapshot: Snapshot;
@@ -47,6 +48,7 @@ export interface RaftStoreOptions {
   readonly founders: readonly string[];
 }
 
+const HASH_BYTES = 32;
 /** Of entries in one record. */
 const RECORD_BYTES_MAX = 1_048_576;
 /** Of entries that are saved while a snapshot is written; later ones wait for it. */
@@ -180,7 +182,7 @@ export class RaftStore {
     await this.#write(log, { hardState: this.#hardState, entries: this.#entries });
     const writer = new ByteWriter(this.#snapshot.data.length);
     const file = encode(fileForm, { log: generation, snapshot: this.#snapshot }, writer);
-    await this.#storage.replace(`${this.#name}/snapshot`, file);
+    await this.#storage.replace(`${this.#name}/snapshot`, Buffer.concat([file, hashOf(file)]));
     const old = this.#log;
     this.#log = log;
     this.#nextLog = undefined;
@@ -200,9 +202,15 @@ function logName(name: string, generation: number): string {
   return `${name}/log-${generation}`;
 }
 
+function hashOf(bytes: Uint8Array): Buffer {
+  return createHash('sha256').update(bytes).digest();
+}
+
 function readFile(name: string, file: Uint8Array): SnapshotFile {
   try {
-    return decode(fileForm, file);
+    const contents = file.subarray(0, -HASH_BYTES);
+    assert(hashOf(contents).equals(file.subarray(-HASH_BYTES)), 'its hash is another');
+    return decode(fileForm, contents);
   } catch (cause) {
     const message = `${name}/snapshot is not what a Raft node writes`;
     throw new DistributionError('DISTRIBUTION_LOG_CORRUPT', message, { cause });

@@ -1,4 +1,6 @@
 /** Checks of options. Every refusal is one sentence naming the option, its value and the limit. */
+import { isUint8Array } from 'node:util/types';
+import type { MemberChange } from './contract.js';
 import { DistributionError } from './errors.js';
 
 /** Bounds of an integer option, both inclusive. */
@@ -29,7 +31,25 @@ export function requireInteger(name: string, value: number, range: IntegerRange)
 
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it has 1 to `lengthMax` units. */
 export function requireText(name: string, value: string, lengthMax: number): void {
+  if (typeof value !== 'string') throw invalid(`${name} is ${String(value)}, must be a text`);
   if (value.length < 1 || value.length > lengthMax) {
     throw invalid(`${name} has ${value.length} characters, must have 1 to ${lengthMax}`);
   }
+}
+
+/**
+ * Before anything of a command is taken.
+ * @throws DistributionError DISTRIBUTION_OPTION_INVALID, DISTRIBUTION_COMMAND_TOO_LARGE
+ */
+export function requireCommand(command: Uint8Array, bytesMax: number = Infinity): void {
+  if (!isUint8Array(command)) throw invalid('the command is no Uint8Array');
+  if (command.length <= bytesMax) return;
+  const message = `the command has ${command.length} bytes, the limit is ${bytesMax}`;
+  throw new DistributionError('DISTRIBUTION_COMMAND_TOO_LARGE', message);
+}
+
+/** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it names an id. */
+export function requireChange(change: MemberChange): void {
+  if ('add' in change) requireText('add', change.add, 128);
+  else requireText('remove', change.remove, 128);
 }

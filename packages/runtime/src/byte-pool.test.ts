@@ -18,3 +18,13 @@ test.each([3, 2_000])('a copy of %i bytes does not change with its source', (len
   source.fill(0);
   expect(copy).toEqual(new Uint8Array(length).fill(7));
 });
+
+test('who transfers the buffer of pooled bytes takes nothing from the others', () => {
+  const [one, other] = [copyOf(Uint8Array.of(1)), copyOf(Uint8Array.of(2))];
+  try {
+    structuredClone(one, { transfer: [one.buffer as ArrayBuffer] });
+  } catch {
+    // Node 20 copies it; later ones refuse.
+  }
+  expect([...one, ...other]).toEqual([1, 2]);
+});

@@ -1,9 +1,10 @@
 /** Small arrays of bytes, cut from slabs: an array with a buffer of its own costs a `malloc`. */
+import { markAsUntransferable } from 'node:worker_threads';
 
 /** Larger arrays than this part of a slab have a buffer of their own. */
 const PARTS_MIN = 16;
 
-/** Gives bytes that nobody else writes to. Their buffer may hold others: nobody transfers it. */
+/** Gives bytes that nobody else writes to. Their buffer may hold others: it is never moved. */
 export interface BytePool {
   readonly zeros: (length: number) => Uint8Array;
   readonly copyOf: (source: Uint8Array) => Uint8Array;
@@ -18,6 +19,7 @@ export function bytePool(slabBytes: number): BytePool {
     if (length > pooledBytesMax) return new Uint8Array(length);
     if (slab === undefined || used + length > slabBytes) {
       slab = new ArrayBuffer(slabBytes);
+      markAsUntransferable(slab);
       used = 0;
     }
     used += length;

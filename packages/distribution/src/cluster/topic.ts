@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import type { Committed, Consensus, Lease } from '../contract.js';
+import { requireCommand } from '../options.js';
 import { ConsensusFacade } from './consensus-facade.js';
 
 /** Begins no text in UTF-8 and no value in MessagePack. */
@@ -36,6 +37,7 @@ class Topic extends ConsensusFacade {
   }
 
   override async propose(command: Uint8Array): Promise<number> {
+    requireCommand(command);
     return super.propose(tagged(this.#topic, command));
   }
 

@@ -8,6 +8,7 @@ import type {
   Committed, Consensus, ConsensusStatus, Lease, MemberChange,
 } from '../contract.js';
 import { DistributionError } from '../errors.js';
+import { requireChange, requireCommand } from '../options.js';
 import { Calls } from './calls.js';
 import type { Request } from './calls.js';
 import { Feed } from './feed.js';
@@ -84,11 +85,7 @@ class EtcdConsensus implements Consensus {
   }
 
   async propose(command: Uint8Array): Promise<number> {
-    const limit = this.#options.commandBytesMax;
-    if (command.length > limit) {
-      const message = `the command has ${command.length} bytes, the limit is ${limit}`;
-      throw new DistributionError('DISTRIBUTION_COMMAND_TOO_LARGE', message);
-    }
+    requireCommand(command, this.#options.commandBytesMax);
     return this.#do({ kind: 'command', data: Uint8Array.from(command) });
   }
 
@@ -112,6 +109,7 @@ class EtcdConsensus implements Consensus {
   }
 
   async changeMembers(change: MemberChange): Promise<void> {
+    requireChange(change);
     await this.#do({ kind: 'change', change });
   }
 

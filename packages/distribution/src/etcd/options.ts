@@ -104,7 +104,8 @@ function requireEndpoint(endpoint: string): void {
     const { protocol, pathname, username } = new URL(endpoint);
     if (/^https?:$/.test(protocol) && pathname === '/' && username === '') return;
   }
-  const message = `endpoint ${endpoint} is none: write http://HOST:PORT or https://HOST:PORT`;
+  const shown = endpoint.replace(/[^/]*@/g, '…@'); // a password is no part of a message
+  const message = `endpoint ${shown} is none: write http://HOST:PORT or https://HOST:PORT`;
   throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
 }
 

@@ -263,6 +263,7 @@ describe('CLUSTER-C7: raft()', () => {
     await running?.stopAll();
     await expect(first).rejects.toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
     const storage = memoryStorage();
+    await (await storage.openLog('raft/log-0')).close();
     await storage.replace('raft/boot', bytes('a letter'));
     await expect(founded(['a'], { storage })).rejects.toMatchObject({
       code: 'DISTRIBUTION_LOG_CORRUPT',
@@ -271,12 +272,30 @@ describe('CLUSTER-C7: raft()', () => {
 
   it('refuses a disk whose boot is empty, or missing beside a log', async () => {
     const storage = memoryStorage();
-    await founded(['a'], { storage });
+    await (await founded(['a'], { storage })).leader();
     await running?.stopAll();
     await storage.replace('raft/boot', bytes(''));
     await expect(founded(['a'], { storage })).rejects.toThrow('raft/boot holds no number');
     await storage.remove('raft/boot');
     await expect(founded(['a'], { storage })).rejects.toThrow('raft/boot is missing');
+  });
+
+  it('refuses a disk that has a boot and no log', async () => {
+    const storage = memoryStorage();
+    await founded(['a'], { storage });
+    await running?.stopAll();
+    await storage.remove('raft/log-0');
+    await expect(founded(['a'], { storage })).rejects.toThrow('raft/log-* is missing');
+  });
+
+  it('refuses a command and a member that are none, and goes on', async () => {
+    const { member, pass } = await founded(['a']);
+    const invalid = { code: 'DISTRIBUTION_OPTION_INVALID' };
+    for (const command of [bytes('x').buffer, 'x', { kind: 'renew' }])
+      await expect(member('a').propose(command as never)).rejects.toMatchObject(invalid);
+    for (const add of [undefined, 7, ''])
+      await expect(member('a').changeMembers({ add } as never)).rejects.toMatchObject(invalid);
+    expect(await pass(member('a').propose(bytes('y')))).toBe(1);
   });
 });
 

@@ -6,12 +6,11 @@ import assert from 'node:assert/strict';
 import { textOf } from '@ganglion/runtime';
 import type { Timer } from '@ganglion/runtime/contract';
 import { decode, encode } from '../binary.js';
-import type {
-  Committed, Consensus, ConsensusStatus, Lease, MemberChange,
-} from '../contract.js';
+import type { Committed, Consensus, ConsensusStatus, Lease, MemberChange } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { History } from '../history.js';
 import { MessageLinks } from '../message-links.js';
+import { requireChange } from '../options.js';
 import { attempt } from './attempt.js';
 import { Changes } from './changes.js';
 import { membersOf } from './configuration.js';
@@ -33,7 +32,7 @@ import type { RaftOptions, ResolvedRaftOptions } from './raft-options.js';
 import { resolveRaftOptions } from './raft-options.js';
 import { Reads } from './reads.js';
 import { Source } from './source.js';
-import type { Content } from './submissions.js';
+import type { Caller, Content } from './submissions.js';
 import { Submissions } from './submissions.js';
 
 /** Leases are renewed so often in the time that they last. */
@@ -122,7 +121,7 @@ class RaftConsensus implements Consensus {
   }
 
   propose(command: Uint8Array): Promise<number> {
-    return this.#submit(command);
+    return this.#call((caller) => this.#submissions.propose(command, caller));
   }
 
   async read(): Promise<void> {
@@ -146,6 +145,7 @@ class RaftConsensus implements Consensus {
 
   async changeMembers(change: MemberChange): Promise<void> {
     this.#requireRunning();
+    requireChange(change);
     if (satisfies(this.#configuration, change)) return;
     await new Promise<void>((resolve, reject) => {
       this.#changes.add(change, resolve, reject);
@@ -194,11 +194,14 @@ class RaftConsensus implements Consensus {
     this.#submissions.add({ kind: 'renew' }, { resolve: end, reject: end });
   }
 
-  #submit(asked: Uint8Array | Content): Promise<number> {
+  #submit(content: Content): Promise<number> {
+    return this.#call((caller) => this.#submissions.add(content, caller));
+  }
+
+  #call(enter: (caller: Caller) => void): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#requireRunning();
-      if ('kind' in asked) this.#submissions.add(asked, { resolve, reject });
-      else this.#submissions.propose(asked, { resolve, reject });
+      enter({ resolve, reject });
       this.#work();
     });
   }

@@ -1,4 +1,5 @@
 import type { Clock, Random, Storage, Timers, Transport } from '@ganglion/runtime/contract';
+import { DistributionError } from '../errors.js';
 import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
 import type { RaftWitness } from './contract.js';
 import { raftNodeDefaults } from './options.js';
@@ -138,6 +139,10 @@ export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   const resolved = { ...raftDefaults, ...options };
   const { transport, tickMs, commandBytesMax } = resolved;
   requireText('id', resolved.id, 128);
+  if (!Array.isArray(resolved.founders)) {
+    const message = `founders is ${String(resolved.founders)}, must be a list of ids`;
+    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
+  }
   requireInteger('tickMs', tickMs, { min: 1, max: 60_000 });
   // A lease lasts longer than it takes to find another leader.
   requireInteger('leaseMs', resolved.leaseMs, { min: 40 * tickMs, max: 2 ** 31 });

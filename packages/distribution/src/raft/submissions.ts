@@ -4,6 +4,7 @@
  */
 import { ByteWriter, decode, encode } from '../binary.js';
 import { DistributionError } from '../errors.js';
+import { requireCommand } from '../options.js';
 import { commandForm } from './forms.js';
 import type { GroupCommand, Session } from './group-state.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
@@ -110,10 +111,7 @@ export class Submissions {
    */
   propose(data: Uint8Array, caller: Caller): void {
     const { commandBytesMax } = this.#options;
-    if (data.length > commandBytesMax) {
-      throw new DistributionError('DISTRIBUTION_COMMAND_TOO_LARGE',
-        `the command has ${data.length} bytes, the limit is ${commandBytesMax}`);
-    }
+    requireCommand(data, commandBytesMax);
     this.#requireRoom();
     if (this.#packer.length + data.length > commandBytesMax) this.#closeBatch();
     this.#batch ??= { callers: [], sinceMs: this.#options.clock.monotonicMs() };

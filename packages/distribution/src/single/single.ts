@@ -9,6 +9,7 @@ import type {
 } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { History } from '../history.js';
+import { requireCommand } from '../options.js';
 import { Leases } from './leases.js';
 import { resolveSingleOptions } from './options.js';
 import type { ResolvedSingleOptions, SingleOptions } from './options.js';
@@ -28,11 +29,7 @@ class Single implements Consensus {
 
   async propose(command: Uint8Array): Promise<number> {
     this.#requireRunning();
-    const limit = this.#options.commandBytesMax;
-    if (command.length > limit) {
-      const message = `the command has ${command.length} bytes, the limit is ${limit}`;
-      throw new DistributionError('DISTRIBUTION_COMMAND_TOO_LARGE', message);
-    }
+    requireCommand(command, this.#options.commandBytesMax);
     return this.#history.append(command);
   }
 

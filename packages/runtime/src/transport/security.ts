@@ -68,6 +68,7 @@ const KEY_LABEL = 'ganglion transport tls 1.3 psk';
  */
 export function sharedSecret(secret: string | Uint8Array): Security {
   const bytes = typeof secret === 'string' ? Buffer.from(secret) : secret;
+  if (!(bytes instanceof Uint8Array)) throw invalid('the secret must be a text or a Uint8Array');
   if (bytes.length < SECRET_BYTES_MIN) {
     throw invalid(`the secret has ${bytes.length} bytes, must have at least ${SECRET_BYTES_MIN}`);
   }

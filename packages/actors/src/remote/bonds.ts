@@ -52,7 +52,7 @@ export class Bonds {
   changed(peer: Peer, own: IdWords, frame: Frame): void {
     const { relations } = this.#thread;
     const other = { low: frame.fromLow, high: frame.fromHigh };
-    const id = this.#border.enterRef(peer, other, frame.number);
+    const id = this.#border.standInOf(peer, other, frame.number);
     const standIn = peer.standIns.get(idKey(other.low, other.high))
       ?.find(({ index }) => index === indexOfId(id.low));
     if (standIn === undefined) return;

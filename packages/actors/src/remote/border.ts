@@ -36,8 +36,8 @@ export interface BorderParts {
   /** URL of a folder; modules are named relative to it. */
   readonly root: string;
   standInAt(low: number): StandIn | undefined;
-  /** The block here of an actor elsewhere, made if there is none. */
-  standInFor(actor: IdWords, behaviour: number): IdWords;
+  /** The stand-in of an actor, made if there is none. @param of its node, which may be this one */
+  standInFor(actor: IdWords, behaviour: number, of?: Peer): IdWords;
   /** Whom a stand-in follows from actor to actor (SHARD-6, WHEREABOUTS-4), if it does. */
   keyOf(standIn: StandIn): Key | undefined;
 }
@@ -159,6 +159,13 @@ export class Border {
   enterRef(peer: Peer, actor: IdWords, behaviour: number): IdWords {
     this.#peer = peer;
     return this.#entering(actor, behaviour);
+  }
+
+  /** The stand-in of an actor of the node that names it, though that be this node. */
+  standInOf(peer: Peer, actor: IdWords, number: number): IdWords {
+    const behaviour = peer.behaviours.get(number);
+    const isKnown = behaviour !== undefined && actor.high >>> NODE_SHIFT === peer.number;
+    return isKnown ? this.#parts.standInFor(actor, behaviour, peer) : NO_ACTOR;
   }
 
   /** The number by which a node knows a behaviour, which it is told if need be (BORDER-1). */

@@ -33,7 +33,6 @@ import { IncomingMail } from './incoming.js';
 import { Letters } from './letters.js';
 import { Looks } from './looks.js';
 import { OutgoingMail } from './outgoing.js';
-import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import { unpack } from './pack.js';
 import type { Parcel } from './pack.js';
@@ -84,7 +83,7 @@ export class Exchange {
       node: seat.number,
       root,
       standInAt: (low) => this.#standIns.at(indexOfId(low)),
-      standInFor: (actor, behaviour) => this.#standInFor(actor, behaviour),
+      standInFor: (...which) => this.#standInFor(...which),
       keyOf: (standIn) => this.clusterActors.keyOf(standIn),
     });
     const shapes = (this.#shapes = new Shapes(thread.directory));
@@ -198,7 +197,7 @@ export class Exchange {
 
   /** @throws what the seat throws if nobody can decide it */
   leave(): Promise<void> {
-    const hasMail = (): boolean => this.#outgoing.hasMail;
+    const hasMail = (): boolean => this.#outgoing.hasMail || this.#standIns.awaitWithMail;
     return this.clusterActors.leave(() =>
       drain(this.#thread, this.#peers, hasMail).then(() => this.#parts.seat.leave()));
   }
@@ -275,11 +274,12 @@ export class Exchange {
     return undefined;
   }
 
-  #standInFor(actor: IdWords, behaviour: number): IdWords {
-    const peer = this.#peers.numbered(actor.high >>> 16);
+  #standInFor(actor: IdWords, behaviour: number, of?: Peer): IdWords {
+    const peer = of ?? this.#peers.numbered(actor.high >>> 16);
     // A node that is gone, or not known yet: nobody that can be reached.
     if (peer === undefined) return NOBODY;
-    const known = peer.standIns.get(idKey(actor.low, actor.high))?.[0];
+    // One that follows a name or a key stands for this actor only for now.
+    const known = peer.standInsOf(actor).find((one) => this.clusterActors.keyOf(one) === undefined);
     if (known !== undefined) return known;
     peer.send(FrameKind.watch, actor);
     return this.#standIns.make(peer, actor, behaviour);

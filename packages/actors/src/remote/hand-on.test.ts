@@ -23,8 +23,12 @@ export const Tally = actor(import.meta.url, 'Tally', {
 /** Monitors what it is handed, and tells it again whenever it is poked. */
 export const Keeper = actor(import.meta.url, 'Keeper', {
   init: () => ({ downs: [] as string[], poke: (): void => undefined }),
-  messages: { keep: { tally: ref<typeof Tally>() }, poke: {}, downs: reply(value<string[]>()) },
+  messages: {
+    keep: { tally: ref<typeof Tally>() }, link: { tally: ref() }, poke: {},
+    downs: reply(value<string[]>()),
+  },
   receive: {
+    link: (self, { tally }) => self.link(tally),
     keep: (self, { tally }) => {
       self.monitor(tally);
       self.state.poke = () => tally.tell.add();
@@ -210,4 +214,49 @@ test('CLUSTER-NAME-3: a name is free as soon as its actor is seen to have ended'
   expect(first.alive).toBe(false);
   await settled(nodes, a.registerInCluster('tally', next));
   expect(await settled(nodes, a.actorInCluster('tally', Tally).ask.get())).toBe(2);
+});
+
+test('a reference stays its actor\'s on a node that follows the name of that actor', async () => {
+  const nodes = cluster('a', 'b');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const [first, next] = [a.spawn(0, Tally), a.spawn(0, Tally)];
+  await settled(nodes, a.registerInCluster('desk', first));
+  await settled(nodes, b.actorInCluster('desk', Tally).ask.get());
+  const keeper = a.spawnOn('b', Keeper);
+  keeper.tell.keep({ tally: first });
+  await nodes.settle();
+  await settled(nodes, a.unregisterInCluster('desk'));
+  await settled(nodes, a.registerInCluster('desk', next));
+  keeper.tell.poke();
+  expect(await settled(nodes, keeper.ask.downs())).toEqual([]);
+  expect(await settled(nodes, Promise.all([first.ask.get(), next.ask.get()]))).toEqual([1, 0]);
+});
+
+test.each(['b', 'c'])('BOND-1: a link from %s to a name on b holds both ways', async (node) => {
+  const nodes = cluster('a', 'b', 'c');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const tally = b.spawn(0, Tally);
+  await settled(nodes, b.registerInCluster('desk', tally));
+  const keeper = a.spawnOn(node, Keeper);
+  keeper.tell.link({ tally: a.actorInCluster('desk', Tally) });
+  await nodes.settle();
+  a.exit(keeper, 'killed');
+  await nodes.settle();
+  expect(tally.alive).toBe(false);
+});
+
+test('DRAIN-1: mail for an actor that is still to be found arrives too', async () => {
+  const nodes = cluster('a', 'b');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const own = b.spawn(0, Tally);
+  b.main.names.register('tally', own);
+  a.actorOn('b', 'tally', Tally).tell.add();
+  const left = a.leave();
+  // The question has arrived, and its answer takes a while.
+  await a.settle().then(() => a.time.run(2));
+  stepOnly(nodes.ends.filter(({ name }) => name === 'link a to b'));
+  for (let ms = 0; ms < 20; ms += 1) await a.settle().then(() => a.time.run(1));
+  await pass(nodes, 10);
+  await left;
+  expect(await settled(nodes, own.ask.get())).toBe(1);
 });

@@ -43,6 +43,13 @@ export class StandIns {
     return [...this.#byIndex.values()].filter((standIn) => standIn.peer === peer);
   }
 
+  /** True while mail waits for an actor to be found, and nothing says that it cannot be. */
+  get awaitWithMail(): boolean {
+    const thread = this.#thread;
+    return [...this.#byIndex.values()].some(({ actor, peer, index }) =>
+      actor === undefined && peer.state === 'alive' && thread.mail.hasMail(thread.blockOf(index)));
+  }
+
   /** A new one for an actor that has none. @throws ActorsError ACTORS_ACTORS_EXHAUSTED */
   make(peer: Peer, actor: IdWords, behaviour: number): StandIn {
     const standIn = this.adopt(peer, placeStandIn(this.#thread, behaviour));

@@ -9,6 +9,7 @@
  * WHEREABOUTS-3: references outlive their actor. Their mail waits until the next one is known.
  * WHEREABOUTS-4: one that goes to another node follows the name there too.
  */
+import { Signal } from '../phases.js';
 import type { ActorThread } from '../thread.js';
 import type { IdWords } from '../spawn.js';
 import { decodeUtf8 } from '../utf8.js';
@@ -265,6 +266,8 @@ export class Whereabouts {
     standIn.peer = peer;
     peer.send(FrameKind.watch, actor);
     this.#parts.standIns.found(standIn, actor);
+    // Links that were made meanwhile are told now (BOND-1).
+    this.#parts.thread.mail.notices.signal(standIn.low, standIn.high, Signal.related);
   }
 
   #unfollow(standIn: StandIn): void {

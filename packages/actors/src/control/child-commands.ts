@@ -116,8 +116,11 @@ export class ChildCommands {
   }
 
   async #start(child: Node): Promise<CommandResult> {
-    const outcome = await child.start();
-    if (outcome.state === 'running') return [this.#report(child)];
+    const started = child.start();
+    // It may have ended for good by the time that its start is heard of.
+    const { id } = child;
+    const outcome = await started;
+    if (outcome.state === 'running') return [{ ...this.#report(child), ...id }];
     // Its group was restarted meanwhile, and it with it.
     if (outcome.state === 'stopped') await this.#supervisor.unsettled();
     if (child.state === 'running') return [this.#report(child)];

@@ -390,3 +390,44 @@ test('changes name every node, its supervisor, and its new id', async () => {
   actors.exit('b');
   expect(actors.changes.at(-1)).toEqual({ kind: 'forgotten', parent: words(3), id: 'b' });
 });
+
+test('allSignificant: a child that is not started yet has not ended', async () => {
+  const actors = new FakeActors();
+  const signal = { restart: 'transient' as const, significant: true };
+  const children = [actorChild('s', signal), actorChild('a'), actorChild('t', signal)];
+  const tree = treeOf(actors, { autoShutdown: 'allSignificant', children });
+  actors.held.add('a');
+  void tree.start();
+  await actors.time.run(0);
+  actors.exit('s', 'normal');
+  actors.start('a');
+  await actors.time.run(0);
+  expect([tree.state, actors.up]).toEqual(['running', ['a', 't']]);
+});
+
+test('allSignificant: the last may end while its group is being started again', async () => {
+  const actors = new FakeActors();
+  const children = [actorChild('s', { restart: 'transient', significant: true }), actorChild('a')];
+  const plan = { autoShutdown: 'allSignificant', strategy: 'oneForAll', children } as const;
+  const tree = await startedTree(actors, plan);
+  actors.held.add('a');
+  actors.exit('a');
+  await actors.time.run(0);
+  actors.exit('s', 'normal');
+  actors.start('a');
+  await actors.time.run(0);
+  expect([tree.state, actors.up]).toEqual(['down', []]);
+});
+
+test('who starts a child that ends at once is given that child', async () => {
+  const actors = new FakeActors();
+  const tree = await startedTree(actors, { children: [] });
+  actors.held.add('job');
+  const child = actorChild('job', { restart: 'temporary' });
+  const started = tree.commands.run({ kind: 'startChild', child });
+  await actors.time.run(0);
+  const { id } = actors.find('job');
+  actors.start('job');
+  actors.exit('job', 'normal');
+  expect(await started).toMatchObject([{ state: 'down', ...id }]);
+});

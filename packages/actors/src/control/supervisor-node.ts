@@ -50,7 +50,7 @@ export class SupervisorNode implements Node, Parent {
   #onStart: ((outcome: StartOutcome) => void) | undefined;
   /** The child that is being started in its order. */
   #current: Node | undefined;
-  /** Why the supervisor ends as soon as it has started. */
+  /** Why the supervisor ends when its children have started, if it has done by then. */
   #done: string | undefined;
   #stopped: Promise<void> = Promise.resolve();
   /** Changes when what is under way with the children is dropped (SUPERVISION-5). */
@@ -153,11 +153,10 @@ export class SupervisorNode implements Node, Parent {
     const { reason, text } = ending;
     this.#actors.emit({ kind: 'restart', child: child.path, reason, text, delayMs, restarts });
     const { strategy } = this.spec;
-    if (strategy === 'oneForAll') void this.#restartGroup([...this.#children.values()], delayMs);
-    else if (strategy === 'restForOne') {
-      const all = [...this.#children.values()];
-      void this.#restartGroup(all.slice(all.indexOf(child)), delayMs);
-    } else this.#restartOne(child, delayMs);
+    if (strategy === 'oneForOne' || strategy === 'simpleOneForOne')
+      return this.#restartOne(child, delayMs);
+    const all = [...this.#children.values()];
+    void this.#restartGroup(all.slice(strategy === 'oneForAll' ? 0 : all.indexOf(child)), delayMs);
   }
 
   /**
@@ -211,13 +210,8 @@ export class SupervisorNode implements Node, Parent {
     if (this.#id !== NOBODY) return;
     const parent = this.#parent?.id ?? NOBODY;
     this.#id = this.#actors.open(parent, this.plan.epoch);
-    this.#actors.changed({
-      kind: 'placed',
-      parent,
-      id: this.plan.id,
-      subject: 'supervisor',
-      words: this.#id,
-    });
+    const { id } = this.plan;
+    this.#actors.changed({ kind: 'placed', parent, id, subject: 'supervisor', words: this.#id });
   }
 
   /** Starts children in order, unless the era changes. Each of them is down. */
@@ -236,7 +230,7 @@ export class SupervisorNode implements Node, Parent {
     if (this.#state === 'starting') this.#setState('running');
     this.#settleStart({ state: 'running' });
     this.#tellSettled();
-    if (this.#done !== undefined) await this.#end(this.#done);
+    this.#endIfDone();
   }
 
   async #failStart(text: string): Promise<void> {
@@ -315,18 +309,21 @@ export class SupervisorNode implements Node, Parent {
     if (child.plan.restart === 'temporary' || this.spec.strategy === 'simpleOneForOne')
       this.forget(child);
     else child.release();
-    if (!child.plan.significant || !this.#hasDone()) return;
+    if (!child.plan.significant) return;
     this.#done = `its significant child ${child.plan.id} has ended (${ending.reason})`;
-    if (this.#state === 'running') void this.#end(this.#done);
+    // Of children that are being started it is not known yet which will run.
+    const isKnown = this.#group === undefined || this.spec.autoShutdown !== 'allSignificant';
+    if (this.#state === 'running' && isKnown) this.#endIfDone();
   }
 
-  #hasDone(): boolean {
+  #endIfDone(): void {
     const { autoShutdown } = this.spec;
-    if (autoShutdown !== 'allSignificant') return autoShutdown === 'anySignificant';
-    for (const child of this.#children.values())
-      if (child.plan.significant && (child.state !== 'down' || this.isRestarting(child)))
-        return false;
-    return true;
+    if (this.#done === undefined) return;
+    const isLeft = (child: Node): boolean =>
+      child.plan.significant && (child.state !== 'down' || this.isRestarting(child));
+    const goesOn = autoShutdown === 'allSignificant' && [...this.#children.values()].some(isLeft);
+    if (goesOn || autoShutdown === 'never') this.#done = undefined;
+    else void this.#end(this.#done);
   }
 
   #giveUp(child: Node, ending: Ending): void {
@@ -351,7 +348,7 @@ export class SupervisorNode implements Node, Parent {
       this.#parent.childExited(this, ending);
       return;
     }
-    if (this.#done !== undefined) this.#actors.emit({ kind: 'exit', actor: this.path, ...ending });
+    if (this.#done === text) this.#actors.emit({ kind: 'exit', actor: this.path, ...ending });
     this.release();
   }
 

@@ -102,7 +102,8 @@ export class ActorRefObject implements ActorRef {
   }
 
   as<B extends AnyBehaviour>(behaviour: B): ActorRef<B> {
-    if (!this.home.isBehaviour(this.behaviourIndex, behaviour)) {
+    // Of one that has ended nothing is known, and every call says that it has.
+    if (this.behaviourIndex >= 0 && !this.home.isBehaviour(this.behaviourIndex, behaviour)) {
       throw new ActorsError(
         'ACTORS_DEFINITION_INVALID',
         `${this.behaviour}#${indexOfId(this.low)} does not behave as ${behaviour.name}`,

@@ -19,7 +19,7 @@ import { SystemBlock } from './layouts.js';
 import { SystemMemory } from './memory.js';
 import { resolveActorSystemOptions } from './options.js';
 import { pinnings } from './pinning.js';
-import { exitSignal, MAIN_THREAD } from './phases.js';
+import { MAIN_THREAD } from './phases.js';
 import type { FromControl, OutsideNames, ToControl } from './protocol.js';
 import type { ActorRefObject } from './ref-object.js';
 import type { WhenRegisteredOptions } from './contract/names.js';
@@ -45,6 +45,7 @@ import { threadFor, TracedThread } from './traced-thread.js';
 import { tracers } from './tracer.js';
 import { Trees } from './tree/trees.js';
 import { workerKills } from './worker-kills.js';
+import { exit } from './worker/relating.js';
 import { placementOf } from './worker-threads.js';
 
 /** What a system is composed of. */
@@ -220,8 +221,7 @@ class MainSystem implements ActorSystem {
   }
 
   exit(ref: ActorRef, reason: ExitRequest): boolean {
-    const { low, high } = ref as ActorRefObject;
-    return this.#thread.mail.notices.signal(low, high, exitSignal(reason));
+    return exit(this.#thread, ref, reason);
   }
 
   register(name: string, ref: ActorRef): void {

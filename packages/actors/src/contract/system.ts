@@ -243,7 +243,8 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    */
   leave(): Promise<void>;
   /**
-   * Stops the trees in reverse order, then the workers. Pending asks fail with
+   * Stops the trees in reverse order, then the workers; actors without a supervisor have 5 s for
+   * their `terminate`. Pending asks fail with
    * ACTORS_SYSTEM_STOPPED, and no actor is alive any more. Idempotent.
    */
   stop(): Promise<void>;

@@ -10,7 +10,8 @@
  * LIVES-3: the ask in hand of an exit fails with ACTORS_RESTARTED if the supervisor may restart
  *   the actor, else with ACTORS_EXITED; queued asks fail when the actor ends for good.
  * LIVES-4: what a promise of an earlier incarnation does has no effect on the present one: its
- *   state view points at scratch memory, its message view at slot 0, and its ask has failed.
+ *   state view points at scratch memory, its message view at slot 0, and its ask has failed. With
+ *   shared state that holds from the end of its handler on: the block may be another actor's soon.
  * LIVES-5: an exit other than `killed` waits for an asynchronous init, so that what init made is
  *   terminated, and for an asynchronous terminate. `killed` waits for nothing.
  */
@@ -144,7 +145,7 @@ export class Lives {
   activate(index: number, slot: number, self: ActorSelf, held: HeldHandler, left: number): void {
     const { result, view } = held;
     const fulfilled = (): void => {
-      view.at = this.thread.payloadWord(0);
+      this.retire(index, self, view);
       endUnanswered(this.thread, slot);
       if (!moveToFollower(this.thread.mail, slot)) this.thread.finish(slot);
       this.activations.clear(index);
@@ -153,7 +154,7 @@ export class Lives {
         this.thread.mail.reschedule(index, this.blockOf(index));
     };
     const rejected = (error: unknown): void => {
-      view.at = this.thread.payloadWord(0);
+      this.retire(index, self, view);
       this.failInHand(index, slot, 'crashed', error);
       this.activations.clear(index);
       this.end(index, 'crashed', error);
@@ -204,7 +205,7 @@ export class Lives {
       return;
     }
     const told = [error === undefined ? '' : textOf(error)];
-    told.push(this.cancelActivation(index, block, reason));
+    told.push(this.cancelActivation(index, reason));
     const after = (failed: string | undefined): void => {
       if (failed !== undefined) told.push(`terminate threw: ${failed}`);
       this.ended(index, block, reason, told.filter((part) => part !== '').join('; '), error);
@@ -315,7 +316,7 @@ export class Lives {
   }
 
   /** Returns the text of what the handler threw when it was closed. */
-  private cancelActivation(index: number, block: number, reason: ExitReason): string {
+  private cancelActivation(index: number, reason: ExitReason): string {
     const activation = this.activations.of(index);
     if (activation === undefined) return '';
     this.activations.drop(index);
@@ -323,14 +324,20 @@ export class Lives {
     if (activation.kind !== 'handler') return '';
     const closed = activation.steps?.close.bind(activation.steps, reason !== 'killed');
     const text = closed === undefined ? '' : asTurn(this.thread, index, closed);
-    activation.view.at = this.thread.payloadWord(0);
+    this.retire(index, activation.self, activation.view);
     this.failInHand(index, activation.slot, reason, undefined);
     this.activations.clear(index);
-    const program = this.thread.programs[this.words[block + BEHAVIOUR]];
-    if (program?.stateLayout === undefined) return text;
-    const { scratch } = this.thread.memory.region.plan.sections;
-    (activation.self.state as FieldsViewObject).at = scratch.word;
     return text;
+  }
+
+  /** What a handler has left running reaches neither its message nor a shared state any more. */
+  private retire(index: number, self: ActorSelf, view: FieldsViewObject): void {
+    const { thread } = this;
+    view.at = thread.payloadWord(0);
+    const program = thread.programs[this.words[this.blockOf(index) + BEHAVIOUR]];
+    if (program?.stateLayout === undefined) return;
+    self.isOver = true;
+    (self.state as FieldsViewObject).at = thread.memory.region.plan.sections.scratch.word;
   }
 
   /** Forgets the instance and runs terminate. Returns its promise, or the text of what it threw. */

@@ -1,9 +1,11 @@
 /** What an actor's `self` does about monitors and links. Runs on the owner's thread only. */
+import type { ExitRequest } from '../contract/behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { ActorsError } from '../errors.js';
 import { indexOfId } from '../actor-id.js';
 import { ActorBlock } from '../layouts.js';
 import { CONTROL_THREAD, Signal } from '../phases.js';
+import { EXITS, exitSignal } from '../phases.js';
 import { ActorRefObject } from '../ref-object.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
@@ -69,9 +71,18 @@ function requireOwn(thread: ActorThread, { low, high }: IdWords): number {
   throw new ActorsError('ACTORS_EXITED', text);
 }
 
+/** Signals an exit; false if the actor has ended. @throws ActorsError ACTORS_VALUE_INVALID */
+export function exit(thread: ActorThread, target: ActorRef, reason: ExitRequest): boolean {
+  const { low, high } = requireRef(thread, target);
+  const signal = exitSignal(reason) & EXITS;
+  if (signal !== 0) return thread.mail.notices.signal(low, high, signal);
+  const text = `an exit is normal, shutdown or killed, not ${String(reason)}`;
+  throw new ActorsError('ACTORS_VALUE_INVALID', text);
+}
+
 function requireRef(thread: ActorThread, target: ActorRef): ActorRefObject {
   if (target instanceof ActorRefObject && target.home.system === thread.system) return target;
-  const text = 'monitor and link take a reference of this actor system';
+  const text = 'monitor, link and exit take a reference of this actor system';
   throw new ActorsError('ACTORS_VALUE_INVALID', text);
 }
 

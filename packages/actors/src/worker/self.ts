@@ -8,7 +8,6 @@ import type { NameRegistry, WhenRegisteredOptions } from '../contract/names.js';
 import { ActorsError } from '../errors.js';
 import { ActorBlock } from '../layouts.js';
 import { viewExpired } from '../generated/views.js';
-import { exitSignal } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { requestActor, requestSpawn } from '../remote/request.js';
 import type { ActorRef } from '../contract/ref.js';
@@ -20,7 +19,7 @@ import type { ActorThread } from '../thread.js';
 import type { CalledSupervisor, HandlerCalls } from '../tree/calls.js';
 import type { LaterObject } from '../timer-messages.js';
 import { placementOf } from '../worker-threads.js';
-import { demonitor, link, monitor, unlink } from './relating.js';
+import { demonitor, exit, link, monitor, unlink } from './relating.js';
 import { asNative } from './turn-mark.js';
 
 /** What a worker gives to the actors on it. */
@@ -135,9 +134,8 @@ export class ActorSelf implements NameRegistry, Relating {
 
   /** The index of an actor that may own buffers (OWNED-4). */
   private keeper(): number {
-    this.check();
+    this.checkNotOver('buffers');
     const { thread } = this.home;
-    if (this.isOver) throw new ActorsError('ACTORS_EXITED', 'an actor that ends takes no buffers');
     const program = thread.programAt(thread.behaviourOf(this.low, this.high), this.low);
     if (program.stateLayout === undefined) return indexOfId(this.low);
     const text = `${program.behaviour.name} has shared state: only actors with init own buffers`;
@@ -166,12 +164,11 @@ export class ActorSelf implements NameRegistry, Relating {
   }
 
   exit(target: ActorRef, reason: ExitRequest): void {
-    const { low, high } = target as ActorRefObject;
-    this.home.thread.mail.notices.signal(low, high, exitSignal(reason));
+    exit(this.home.thread, target, reason);
   }
 
   monitor(target: ActorRef): number {
-    this.check();
+    this.checkNotOver('monitors');
     return monitor(this.home.thread, this, target);
   }
 
@@ -181,7 +178,7 @@ export class ActorSelf implements NameRegistry, Relating {
   }
 
   link(target: ActorRef): void {
-    this.check();
+    this.checkNotOver('links');
     link(this.home.thread, this, target);
   }
 
@@ -220,6 +217,12 @@ export class ActorSelf implements NameRegistry, Relating {
   /** With development checks: a shared-state actor's is its only in a turn (VIEW-1). */
   private check(): void {
     if (this.low === 0) this.expired();
+  }
+
+  /** What it takes now would be the next incarnation's (LIVES-4). */
+  private checkNotOver(what: string): void {
+    this.check();
+    if (this.isOver) throw new ActorsError('ACTORS_EXITED', `an actor that ends takes no ${what}`);
   }
 
   private expired(): never {

@@ -71,7 +71,7 @@ export async function runNode(
   terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
   if (system.nodes().length < 2) terminal.labelled('cluster', TOO_FEW, 'yellow');
   try {
-    await start?.(system, id);
+    await Promise.race([start?.(system, id), stop]);
     await stop;
     end.signal.throwIfAborted();
     await system.leave();

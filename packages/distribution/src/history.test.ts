@@ -63,3 +63,10 @@ it('a reader that waits misses nothing of a burst; one that has had its turn may
   expect(found.join('')).toBe('abcdef');
   await expect(next()).rejects.toMatchObject({ code: 'DISTRIBUTION_COMPACTED' });
 });
+
+it.each([[2, 'b'], [3, 'c']])('so does one that waits ahead, for %i', async (index, text) => {
+  const history = new History({ retainedMax: 2, retainedBytesMax: 100 });
+  const next = history.readFrom(index).next();
+  for (const texts of [['a', 'b'], ['c'], ['d', 'e', 'f']]) history.appendAll(packed(...texts));
+  expect((await next).value).toEqual({ index, command: new TextEncoder().encode(text) });
+});

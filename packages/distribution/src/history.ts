@@ -103,20 +103,20 @@ export class History {
     let at = 0;
     /** Runs that came while it waited, the next one last; it reads them though they be dropped. */
     let came: Run[] = [];
-    let cameUntil = 0;
     for (let index = from; ; index += 1) {
       while (index > this.#length) {
         if (this.#ended) return;
         came = (await this.#next()).toReversed();
-        cameUntil = this.#length;
       }
-      if (came.at(-1)?.first === index) [bytes, at] = [(came.pop() as Run).bytes, 0]; // it is there
-      else if (index < this.#firstIndex && (index > cameUntil || at === bytes.length)) {
+      while (came.length > 0 && endIndexOf(came.at(-1) as Run) <= index) came.pop(); // it has one
+      const next = came.at(-1);
+      const held = next !== undefined && next.first <= index ? next : undefined;
+      if (held === undefined && index < this.#firstIndex) {
         const message =
           `command ${index} is no longer retained, the oldest is ${this.#firstIndex}`;
         throw new DistributionError('DISTRIBUTION_COMPACTED', message);
       }
-      if (at === bytes.length) [bytes, at] = this.#find(index);
+      if (at === bytes.length) [bytes, at] = placeIn(held ?? this.#find(index), index);
       yield { index, command: copyOf(commandAt(bytes, at)) };
       at = endOf(bytes, at);
     }
@@ -139,18 +139,15 @@ export class History {
     this.#bytes += sizeOf({ count, bytes });
   }
 
-  /** The run that holds a retained command, and where that begins. */
-  #find(index: number): [Uint8Array, number] {
+  /** The run that holds a retained command. */
+  #find(index: number): Run {
     let [low, high] = [this.#dropped, this.#runs.length];
     while (high - low > 1) {
       const middle = (low + high) >>> 1;
       if ((this.#runs[middle] as Run).first <= index) low = middle; // between the two
       else high = middle;
     }
-    const { first, bytes } = this.#runs[low] as Run; // the caller has looked whether there is one
-    let at = 0;
-    for (let each = first; each < index; each += 1) at = endOf(bytes, at);
-    return [bytes, at];
+    return this.#runs[low] as Run; // the caller has looked whether there is one
   }
 
   /** Forgets the oldest command; the array is shortened once half of it is forgotten. */
@@ -171,4 +168,16 @@ export class History {
   #wake(): void {
     for (const resume of this.#waiters.values()) resume();
   }
+}
+
+/** Index of the command after a run. */
+function endIndexOf({ first, count }: Run): number {
+  return first + count;
+}
+
+/** The bytes of a run, and where one of its commands begins. */
+function placeIn({ first, bytes }: Run, index: number): [Uint8Array, number] {
+  let at = 0;
+  for (let each = first; each < index; each += 1) at = endOf(bytes, at);
+  return [bytes, at];
 }

@@ -199,6 +199,11 @@ export class ClusterNode implements Cluster {
     await this.stop();
   }
 
+  /** Resolves when its registry is on disk. */
+  saved(): Promise<void> {
+    return this.#log.saved();
+  }
+
   async stop(): Promise<void> {
     await this.#stop(undefined);
   }
@@ -386,8 +391,7 @@ export class ClusterNode implements Cluster {
   async #stop(reason: Error | undefined): Promise<void> {
     this.#timer?.cancel();
     this.#letGo?.();
-    this.#stopping ??= this.#parts.close().then(() => this.#log.saved())
-      .finally(() => this.#onEnded(reason));
+    this.#stopping ??= this.#parts.close().finally(() => this.#onEnded(reason));
     await this.#stopping;
   }
 }

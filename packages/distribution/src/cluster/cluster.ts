@@ -93,7 +93,9 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const { id, clock, timers, random, storage, discovery } = options;
   const endMs = clock.monotonicMs() + options.joinMs;
   const disk = await NodeDisk.open(options);
-  ends.add(() => disk.close());
+  let node: ClusterNode | undefined;
+  // The folder is another's only after the last write.
+  ends.add(() => Promise.resolve(node?.saved()).then(() => disk.close()));
   if (options.consensus === undefined) await requireRaftLog(storage);
   const { transport, cluster, bootstrap } = options;
   const clusterId = (): string | undefined => disk.record.clusterId || undefined;
@@ -143,7 +145,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const votersMax = options.consensus === undefined ? options.votersMax : Infinity;
   const [consensus, shared] = [boundByQuorum(log, options), boundByQuorum(log, options)];
   ends.add(async () => void await Promise.all([consensus.stop(), shared.stop()]));
-  const node = new ClusterNode({
+  node = new ClusterNode({
     options: { ...options, address, votersMax },
     cluster: disk.record.clusterId,
     start: disk.start,

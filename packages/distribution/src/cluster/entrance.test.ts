@@ -36,3 +36,9 @@ it.each([
   await expect(machines.pass(machines.join('a', { transport })))
     .rejects.toThrow(/no member of the cluster shop has answered .* last: as told$/);
 });
+
+it('ENTRANCE-1: the first node founds while the name of the cluster has no record', async () => {
+  const machines = new ClusterMachines({ bootstrap: true });
+  const discovery = { name: 'dns', find: () => Promise.reject(new Error('ENOTFOUND shop')) };
+  expect((await machines.pass(machines.join('a', { discovery }))).number).toBe(1);
+});

@@ -175,9 +175,12 @@ export class Entrance {
   }
 }
 
-/** False for an address that is none, and for a listener whose TLS does not take this node's. */
+/** Codes of a listener that does not take this node, and of a resolver that does not answer. */
+const NOT_ABSENT = /^(ECONNRESET|EAI_AGAIN|EPROTO)$|SSL|TLS|CERT|VERIFY/;
+
+/** False where somebody may be there, and for an address that is none. */
 function isAbsence(error: unknown): boolean {
   if (!(error instanceof RuntimeError)) return true;
   const { code = '' }: Partial<NodeJS.ErrnoException> = error.cause ?? {};
-  return error.code !== 'RUNTIME_TRANSPORT_ADDRESS' && !/^EPROTO$|SSL|TLS|CERT|VERIFY/.test(code);
+  return error.code !== 'RUNTIME_TRANSPORT_ADDRESS' && !NOT_ABSENT.test(code);
 }

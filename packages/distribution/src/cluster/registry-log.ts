@@ -4,7 +4,7 @@
  * REGISTRY-LOG-1: the log forgets old commands, the copy does not need them: after a restart only
  *   what came later is read. Who has missed more takes the registry of another node over.
  * REGISTRY-LOG-2: reading never waits for the disk. A burst could else be forgotten before any node
- *   has read it.
+ *   has read it. A node that dies between the log's snapshot and its own copy takes another's.
  */
 import { createHash } from 'node:crypto';
 import { msgpackCodec, RuntimeError } from '@ganglion/runtime';
@@ -77,6 +77,7 @@ export class RegistryLog {
   /** Resolves when the saves so far have ended. One that has not begun takes in all later ones. */
   #saved: Promise<void> = Promise.resolve();
   #isSaveDue = false;
+  #isForgotten = false;
   #failed: (error: unknown) => void = () => undefined;
 
   /** @param changed told of each change, in the order of the log */
@@ -109,6 +110,7 @@ export class RegistryLog {
 
   /** Removes the copy on disk: the next start takes another node's. */
   async forget(): Promise<void> {
+    this.#isForgotten = true;
     await this.#saved;
     await this.#storage.remove(FILE);
   }
@@ -188,7 +190,7 @@ export class RegistryLog {
   #save(): void {
     this.#savedIndex = this.#index;
     this.#unsavedBytes = 0;
-    if (this.#isSaveDue) return;
+    if (this.#isSaveDue || this.#isForgotten) return;
     this.#isSaveDue = true;
     this.#saved = this.#saved.then(() => {
       this.#isSaveDue = false;

@@ -25,9 +25,9 @@ export class SeedList {
     return this.#addresses;
   }
 
-  /** True if discovery gave no answer the last time. */
+  /** True if discovery gave no answer the last time. That a name has no record is one. */
   get hasFailed(): boolean {
-    return this.#failure !== '';
+    return this.#failure !== '' && !/\b(ENOTFOUND|ENODATA)\b/.test(this.#failure);
   }
 
   /** What was asked, and why it gave nothing if it failed; for messages to people. */

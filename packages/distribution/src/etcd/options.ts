@@ -104,7 +104,7 @@ function requireEndpoint(endpoint: string): void {
     const { protocol, pathname, username } = new URL(endpoint);
     if (/^https?:$/.test(protocol) && pathname === '/' && username === '') return;
   }
-  const shown = endpoint.replace(/[^/]*@/g, '…@'); // a password is no part of a message
+  const shown = endpoint.replace(/^(\w+:\/\/)?.*@/s, '$1…@'); // without a password
   const message = `endpoint ${shown} is none: write http://HOST:PORT or https://HOST:PORT`;
   throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
 }

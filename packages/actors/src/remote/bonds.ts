@@ -6,7 +6,6 @@
  *   other node was told of, is what that node is told.
  * BOND-2: a link that an exit has broken is not told: the other node hears of the exit.
  */
-import { indexOfId } from '../actor-id.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
@@ -52,19 +51,20 @@ export class Bonds {
   changed(peer: Peer, own: IdWords, frame: Frame): void {
     const { relations } = this.#thread;
     const other = { low: frame.fromLow, high: frame.fromHigh };
-    const id = this.#border.standInOf(peer, other, frame.number);
-    const standIn = peer.standIns.get(idKey(other.low, other.high))
-      ?.find(({ index }) => index === indexOfId(id.low));
-    if (standIn === undefined) return;
-    const known = this.#known.get(standIn) ?? new Map<number, IdWords>();
-    this.#known.set(standIn, known);
-    if (frame.kind === FrameKind.link) {
-      known.set(idKey(own.low, own.high), own);
-      if (!relations.isLinked(standIn, own)) relations.make(standIn, own, true);
-    } else {
-      known.delete(idKey(own.low, own.high));
-      relations.unlink(standIn, own);
+    if (other.high >>> 16 !== peer.number) return;
+    const key = idKey(own.low, own.high);
+    // The link may be one to a stand-in that follows a name.
+    const linked = peer.standInsOf(other).filter((standIn) => relations.isLinked(standIn, own));
+    if (frame.kind === FrameKind.unlink) {
+      for (const standIn of peer.standInsOf(other)) this.#known.get(standIn)?.delete(key);
+      for (const standIn of linked) relations.unlink(standIn, own);
+      return;
     }
+    const { low } = linked[0] ?? this.#border.standInOf(peer, other, frame.number);
+    const standIn = peer.standInsOf(other).find((each) => each.low === low);
+    if (standIn === undefined) return;
+    this.#known.set(standIn, (this.#known.get(standIn) ?? new Map()).set(key, own));
+    if (linked.length === 0) relations.make(standIn, own, true);
   }
 
   /** An exit has broken all links of a stand-in. */

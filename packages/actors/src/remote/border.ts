@@ -164,8 +164,7 @@ export class Border {
   /** The stand-in of an actor of the node that names it, though that be this node. */
   standInOf(peer: Peer, actor: IdWords, number: number): IdWords {
     const behaviour = peer.behaviours.get(number);
-    const isKnown = behaviour !== undefined && actor.high >>> NODE_SHIFT === peer.number;
-    return isKnown ? this.#parts.standInFor(actor, behaviour, peer) : NO_ACTOR;
+    return behaviour === undefined ? NO_ACTOR : this.#parts.standInFor(actor, behaviour, peer);
   }
 
   /** The number by which a node knows a behaviour, which it is told if need be (BORDER-1). */

@@ -5,6 +5,7 @@
  *   has passed. What is sent meanwhile does not put that off, unless it leaves no pause at all.
  */
 import type { ActorThread } from '../thread.js';
+import type { Peer } from './peer.js';
 import type { Peers } from './peers.js';
 
 const LOOK_MS = 2;
@@ -19,9 +20,10 @@ export async function drain(
   const waitWhile = async (holds: () => boolean): Promise<void> => {
     while (holds() && clock.monotonicMs() < endMs) await timers.sleep(LOOK_MS);
   };
-  await waitWhile(hasMail);
+  const isTaker = (peer: Peer): boolean => peer !== peers.self && peer.state === 'alive';
+  await waitWhile(() => peers.all.some(isTaker) && hasMail());
   peers.flush();
   const marks = peers.all.map((peer) => ({ peer, bytes: peer.givenBytes }));
   await waitWhile(() =>
-    marks.some(({ peer, bytes }) => peer.state === 'alive' && peer.arrivedBytes < bytes));
+    marks.some(({ peer, bytes }) => isTaker(peer) && peer.arrivedBytes < bytes));
 }

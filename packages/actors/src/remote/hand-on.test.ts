@@ -11,8 +11,9 @@ import type { SteppedCluster } from '../testing/stepped-cluster.js';
 
 export const Tally = actor(import.meta.url, 'Tally', {
   state: { count: u32 },
-  messages: { add: {}, get: reply(u32), fail: {}, end: {} },
+  messages: { add: {}, get: reply(u32), fail: {}, end: {}, unlink: { other: ref() } },
   receive: {
+    unlink: (self, { other }) => void self.unlink(other),
     add: (self) => void (self.state.count += 1),
     get: (self, message) => message.reply(self.state.count),
     fail: () => { throw new Error('as told'); },
@@ -259,4 +260,24 @@ test('DRAIN-1: mail for an actor that is still to be found arrives too', async (
   await pass(nodes, 10);
   await left;
   expect(await settled(nodes, own.ask.get())).toBe(1);
+});
+
+test('BOND-1: a link to a name is undone from its other end', async () => {
+  const nodes = cluster('a', 'b');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  await settled(nodes, b.registerInCluster('desk', b.spawn(0, Tally)));
+  const [keeper, tally] = [a.spawn(0, Keeper), a.actorInCluster('desk', Tally)];
+  keeper.tell.link({ tally });
+  await nodes.settle();
+  tally.tell.unlink({ other: keeper });
+  await nodes.settle();
+  tally.tell.fail();
+  await nodes.settle();
+  expect(keeper.alive).toBe(true);
+});
+
+test('DRAIN-1: the last node does not wait for a name that nobody has', async () => {
+  const nodes = cluster('a');
+  nodes.system('a').actorInCluster('nobody', Tally).tell.add();
+  await expect(settled(nodes, nodes.system('a').leave())).resolves.toBeUndefined();
 });

@@ -76,10 +76,14 @@ export class Peer implements PackTarget {
   /** Remembers a stand-in, for letters that come after its end. */
   remember(key: number, standIn: StandIn): void {
     this.ended.set(key, standIn);
-    if (this.ended.size <= ENDED_MAX || this.state === 'gone') return;
+    if (this.state !== 'gone') this.trimEnded();
+  }
+
+  /** Forgets all but the last that ended. */
+  trimEnded(): void {
     for (const oldest of this.ended.keys()) {
+      if (this.ended.size <= ENDED_MAX) return;
       this.ended.delete(oldest);
-      return;
     }
   }
 

@@ -79,6 +79,8 @@ export class Peers {
   leave(peer: Peer): void {
     this.#byId.delete(peer.id);
     this.#all = undefined;
+    // Their links have given back what they had.
+    for (const earlier of this.#gone.values()) earlier.trimEnded();
     this.#gone.set(peer.id, peer);
   }
 

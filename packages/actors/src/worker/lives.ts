@@ -11,7 +11,7 @@
  *   the actor, else with ACTORS_EXITED; queued asks fail when the actor ends for good.
  * LIVES-4: what a promise of an earlier incarnation does has no effect on the present one: its
  *   state view points at scratch memory, its message view at slot 0, and its ask has failed. With
- *   shared state that holds from the end of its handler on: the block may be another actor's soon.
+ *   shared state that holds from the end of an async or generator handler on.
  * LIVES-5: an exit other than `killed` waits for an asynchronous init, so that what init made is
  *   terminated, and for an asynchronous terminate. `killed` waits for nothing.
  */

@@ -1,11 +1,10 @@
-/** What an actor's `self` does about monitors and links. Runs on the owner's thread only. */
+/** What an actor's `self` does about monitors and links, on the owner's thread; and `exit`. */
 import type { ExitRequest } from '../contract/behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { ActorsError } from '../errors.js';
 import { indexOfId } from '../actor-id.js';
 import { ActorBlock } from '../layouts.js';
-import { CONTROL_THREAD, Signal } from '../phases.js';
-import { EXITS, exitSignal } from '../phases.js';
+import { CONTROL_THREAD, EXITS, exitSignal, Signal } from '../phases.js';
 import { ActorRefObject } from '../ref-object.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';

@@ -49,6 +49,7 @@ function isSameOp(before: Op, now: Op, move: Move): boolean {
   };
   // A size may equal an id, so a field is either as it was or moved.
   const fields = new Map<string, unknown>(Object.entries(now));
+  if (fields.size !== Object.keys(before).length) return false;
   return Object.entries(before).every(([name, field]) =>
     [field, moved(field)].some((either) => isDeepStrictEqual(either, fields.get(name))));
 }

@@ -67,7 +67,9 @@ function numberParameters(layers: readonly Layer[]): Pick<Network, 'parameters' 
       if (of === undefined) return parameters.push(describeParameter(parameter, index)) - 1;
       const place = of.layer.parameters.findIndex(({ name }) => name === of.name);
       // `checkpoint` makes another layer with the same parameters.
-      const owner = layers.findIndex((other) => other.parameters === of.layer.parameters);
+      const owner = layers.includes(of.layer)
+        ? layers.indexOf(of.layer)
+        : layers.findIndex((other) => other.parameters === of.layer.parameters);
       const number = shared[owner]?.[place];
       if (number !== undefined) return number;
       const message = `layer ${nameOfLayer(layer, index)} shares ${of.name} of a layer that is ` +

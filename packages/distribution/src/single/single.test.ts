@@ -190,3 +190,13 @@ describe('leases of single', () => {
     await expect(late).rejects.toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
   });
 });
+
+it('refuses a command that is no Uint8Array, and commits nothing for it', async () => {
+  const consensus = single({ id: 'a' });
+  for (const command of ['hello', new ArrayBuffer(4)]) {
+    await expect(consensus.propose(command as never))
+      .rejects.toMatchObject({ code: 'DISTRIBUTION_OPTION_INVALID' });
+  }
+  expect(await consensus.propose(Uint8Array.of(1))).toBe(1);
+  await consensus.stop();
+});

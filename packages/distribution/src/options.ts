@@ -22,6 +22,12 @@ export function refuseUnknownKeys(owner: string, given: object, known: readonly 
   }
 }
 
+/** Options over their defaults. One that is undefined was not given. */
+export function withDefaults<D extends object, O extends object>(defaults: D, given: O): D & O {
+  const entries = Object.entries(given).filter(([, setting]) => setting !== undefined);
+  return { ...defaults, ...Object.fromEntries(entries) } as D & O; // callers check what O needs
+}
+
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it is an integer of the range. */
 export function requireInteger(name: string, value: number, range: IntegerRange): void {
   if (!Number.isInteger(value) || value < range.min || value > range.max) {

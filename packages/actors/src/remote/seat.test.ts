@@ -25,12 +25,12 @@ function narrow(transport: Transport): Transport {
   };
 }
 
-test('ARCHITECTURE D4: neither heartbeats nor consensus wait behind a gradient', async () => {
+async function seats(...ids: string[]) {
   const time = virtualTime();
   const { clock, timers } = time;
   const random = seededRandom(1);
   const network = new SimulatedNetwork({ timers, random });
-  const joined = Promise.all(['a', 'b'].map(async (id) => {
+  const joined = Promise.all(ids.map(async (id) => {
     const host = new SimulatedHost({ name: id, clock, timers, network, random: random.fork(id) });
     const parts = host.start();
     const member = await joinCluster({
@@ -41,6 +41,11 @@ test('ARCHITECTURE D4: neither heartbeats nor consensus wait behind a gradient',
   }));
   await time.run(15_000);
   const [a, b] = await joined;
+  return { time, network, a, b };
+}
+
+test('ARCHITECTURE D4: neither heartbeats nor consensus wait behind a gradient', async () => {
+  const { time, a, b } = await seats('a', 'b');
   const events: unknown[] = [];
   for (const [from, to] of [[a, b], [b, a]]) {
     from.member.onChange((event) => events.push(event));
@@ -53,4 +58,24 @@ test('ARCHITECTURE D4: neither heartbeats nor consensus wait behind a gradient',
   expect(events).toEqual([]);
   expect(a.seat.bufferedBytes('b')).toBeGreaterThan(GRADIENT_BYTES);
   expect(a.seat.reports().map(({ phiScore }) => phiScore)).toEqual([0, 0]);
+});
+
+test('EXCHANGE-1: frames outlast a partition of any length that removes nobody', async () => {
+  const ids = ['a', 'b', 'c'];
+  const { time, network, a, b } = await seats(...ids);
+  const told: string[] = [];
+  for (const { seat } of [a, b]) seat.take({
+    changed: () => undefined,
+    ended: (reason) => void told.push(reason),
+    receive: (from) => void told.push(`from ${from}`),
+    returned: (to, _frame, cause) => void told.push(`${cause} ${to}`),
+    attachments: { allocate: () => undefined, free: () => undefined },
+  });
+  for (const from of ids) for (const to of ids) if (from !== to) network.cut(from, to);
+  a.seat.send('b', new Uint8Array(8));
+  await time.run(90_000);
+  expect(told).toEqual([]);
+  network.heal();
+  await time.run(20_000);
+  expect(told).toEqual(['from a']);
 });

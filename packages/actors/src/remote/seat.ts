@@ -42,6 +42,8 @@ class MemberSeat implements ClusterSeat {
       // A node may hear of this one before this one hears of it: its frames wait until then.
       admits: (id, boot) => this.#cluster.nodes()
         .some((member) => member.id === id && member.start === boot),
+      // Exits, links and names are frames too: none may be lost between two members (EXCHANGE-1).
+      awaits: (id) => addresses().has(id),
       receive: (...frame) => this.#handler?.receive(...frame),
       returned: (...frame) => this.#handler?.returned(...frame),
       attachments: {

@@ -104,8 +104,9 @@ export class Link {
 
   /** Whether it has been of no use for too long: what waits does not arrive, or nothing waits. */
   isSpent(nowMs: number): boolean {
-    const { giveUpMs, idleMs } = this.#options;
-    return nowMs - this.#progressMs >= (this.#outbox.count > 0 ? giveUpMs : idleMs);
+    const { giveUpMs, idleMs, awaits } = this.#options;
+    if (this.#outbox.count === 0) return nowMs - this.#progressMs >= idleMs;
+    return nowMs - this.#progressMs >= giveUpMs && !awaits(this.#to);
   }
 
   /** Looks after its connection. */

@@ -1,5 +1,5 @@
 import type { Clock, Random, Timers, Transport } from '@ganglion/runtime/contract';
-import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
+import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
 import { BATCH_BYTES_MAX } from './link-frames.js';
 import type { ReturnCause } from './outbox.js';
 
@@ -66,6 +66,11 @@ export interface LinksOptions {
    */
   readonly giveUpMs?: number;
   /**
+   * Whether what waits for a node goes on waiting after `giveUpMs`.
+   * @default for none
+   */
+  readonly awaits?: (id: string) => boolean;
+  /**
    * A connection that acknowledges nothing for so long is replaced. Longer than a frame of the
    * largest size takes.
    * @default 15000
@@ -93,6 +98,7 @@ type Limits = Omit<
 export const linksDefaults: Readonly<Required<Limits>> = Object.freeze({
   attachments: { allocate: () => undefined, free: () => undefined },
   admits: () => true,
+  awaits: () => false,
   bufferedBytesMax: 64 * 1_024 * 1_024,
   bufferedFramesMax: 1_048_576,
   giveUpMs: 60_000,
@@ -111,7 +117,7 @@ const PARTS = [
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveLinksOptions(options: LinksOptions): ResolvedLinksOptions {
   refuseUnknownKeys('links', options, [...PARTS, ...Object.keys(linksDefaults)]);
-  const resolved = { ...linksDefaults, ...options };
+  const resolved = withDefaults(linksDefaults, options);
   const { frameBytesMax } = resolved.transport;
   requireText('id', resolved.id, 128);
   requireInteger('boot', resolved.boot, { min: 1, max: Number.MAX_SAFE_INTEGER });

@@ -299,6 +299,17 @@ describe('CLUSTER-C8: links()', () => {
     expect(attempts['a']).not.toEqual(attempts['c']); // nodes do not come all at once
   });
 
+  it('do not give up on a node that is awaited', async () => {
+    const { told, start, pass } = linkScene();
+    const awaited = new Set(['b']);
+    (await start('a', { giveUpMs: 200, awaits: (id) => awaited.has(id) })).send('b', bytes('1'));
+    await pass(1_000);
+    expect(told).toEqual([]);
+    awaited.clear();
+    await pass(100);
+    expect(told).toEqual(['notDelivered b: 1']);
+  });
+
   it('try soon again after frames have arrived', async () => {
     const { network, told, start, pass } = linkScene();
     const seen: Watch = { frames: 0 };

@@ -70,6 +70,7 @@ const REASONS: readonly ExitReason[] = [
   'outOfMemory',
   'noActor',
   'nodeLost',
+  'linkRefused',
 ];
 const PHASES = ['free', 'starting', 'running', 'down', 'terminating'] as const;
 

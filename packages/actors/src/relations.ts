@@ -38,7 +38,9 @@ import type { Notices } from './notices.js';
 import { Signal } from './phases.js';
 import { RelationExits } from './relation-exits.js';
 import type { RecordsParts, RelationRecords } from './relation-records.js';
-import { Flag, listedBit, queuerOf, withMaker, withoutQueuer } from './relation-state.js';
+import {
+  Flag, listedBit, queuerOf, receiverOf, withMaker, withoutQueuer, withQueuer,
+} from './relation-state.js';
 import { RelationTelling } from './relation-telling.js';
 import type { IdWords } from './spawn.js';
 
@@ -123,8 +125,8 @@ export class Relations {
   /** Owner of `own` only: ends the link; false if there is none. */
   unlink(own: IdWords, other: IdWords): boolean {
     let was = false;
-    for (const record of this.#links(own, other)) {
-      const before = this.records.change(record, (state) => state & ~Flag.alive);
+    for (const node of this.#links(own, other)) {
+      const before = this.records.change(node >> 1, (state) => state & ~Flag.alive);
       if ((before & Flag.alive) === 0) continue;
       was = true;
       this.telling.discarded(own);
@@ -133,28 +135,37 @@ export class Relations {
     return was;
   }
 
-  /** Owner of `own` only: records of links that have not ended. */
-  #links(own: IdWords, other: IdWords): readonly number[] {
+  /** Owner of `own` only: the link ends for `other` as by an exit of `own`, which has none. */
+  sever(own: IdWords, other: IdWords, exit: number): void {
+    const { records } = this;
+    const [node] = this.#links(own, other);
+    if (node === undefined) return;
+    const side = 1 - (node & 1);
+    Atomics.store(this.#words, records.at(node >> 1) + event + side, exit);
+    this.telling.queue(node ^ 1, other, (state) => {
+      const isOpen = (state & Flag.alive) !== 0 && queuerOf(state) === 0;
+      return isOpen ? withQueuer(state, records.stamp, side) : state;
+    });
+    this.telling.discarded(own);
+    this.unlink(own, other);
+  }
+
+  /** Owner only: whom an actor is linked to. */
+  linkedTo(own: IdWords): readonly IdWords[] {
+    return this.#links(own).map((node) => this.records.actorOf(node ^ 1));
+  }
+
+  /** Owner of `own` only: its ends of links that it has neither ended nor severed. */
+  #links(own: IdWords, other?: IdWords): readonly number[] {
     const { records } = this;
     const found: number[] = [];
     let node = Atomics.load(this.#words, records.head(indexOfId(own.low)) + ends);
     for (; node > 0; node = records.lists.next(node)) {
       const state = records.stateOf(node >> 1);
       if ((state & Flag.alive) === 0 || (state & Flag.isLink) === 0) continue;
-      if (records.isOf(node, own) && records.isOf(node ^ 1, other)) found.push(node >> 1);
-    }
-    return found;
-  }
-
-  /** Owner only: whom an actor is linked to. */
-  linkedTo(own: IdWords): readonly IdWords[] {
-    const { records } = this;
-    const found: IdWords[] = [];
-    let node = Atomics.load(this.#words, records.head(indexOfId(own.low)) + ends);
-    for (; node > 0; node = records.lists.next(node)) {
-      const state = records.stateOf(node >> 1);
-      const isLinked = (state & Flag.alive) !== 0 && (state & Flag.isLink) !== 0;
-      if (isLinked && records.isOf(node, own)) found.push(records.actorOf(node ^ 1));
+      if (queuerOf(state) !== 0 && receiverOf(state) !== (node & 1)) continue;
+      if (records.isOf(node, own) && (other === undefined || records.isOf(node ^ 1, other)))
+        found.push(node);
     }
     return found;
   }

@@ -51,6 +51,7 @@ const FAILURES: readonly ActorsErrorCode[] = [
   'ACTORS_VALUE_INVALID',
   'ACTORS_NOT_SUPPORTED',
   'ACTORS_ASK_TIMEOUT',
+  'ACTORS_ACTORS_EXHAUSTED',
 ];
 
 /**

@@ -30,7 +30,9 @@ export type ExitReason =
   /** Its link was with an actor that had ended for good, or no node has such an actor. */
   | 'noActor'
   /** Its node was removed from the cluster, or has left it. */
-  | 'nodeLost';
+  | 'nodeLost'
+  /** Of a link alone: the node of the other actor, which lives, had no room for it. */
+  | 'linkRefused';
 
 /** Reasons that a program can give. */
 export type ExitRequest = 'normal' | 'shutdown' | 'killed';

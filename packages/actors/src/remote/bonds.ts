@@ -4,8 +4,14 @@
  *
  * BOND-1: whose link changed signals the stand-in. What its links are now, against those that the
  *   other node was told of, is what that node is told.
- * BOND-2: a link that an exit has broken is not told: the other node hears of the exit.
+ * BOND-2: an exit that breaks a link is told with the link, for the other node may not watch the
+ *   actor yet, or not know of the link at all. It counts once, whichever way it comes first.
+ * BOND-3: a link that the other node has no room for breaks, with the reason `linkRefused`.
  */
+import { indexOfId } from '../actor-id.js';
+import { exitEvent, readExit } from '../exit-event.js';
+import { ActorBlock } from '../layouts.js';
+import type { News } from '../relations.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
@@ -13,58 +19,65 @@ import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
+import { ifRoom } from './stand-ins.js';
+import type { StandIns } from './stand-ins.js';
+import type { Watches } from './watches.js';
+
+export interface BondsParts {
+  readonly thread: ActorThread;
+  readonly border: Border;
+  readonly standIns: StandIns;
+  readonly watches: Watches;
+}
+
+const NO_EXIT = 0;
 
 /** See the file's header. */
 export class Bonds {
-  readonly #thread: ActorThread;
-  readonly #border: Border;
+  readonly #parts: BondsParts;
   /** Links that both nodes know, by stand-in and `idKey` of the actor here. */
   readonly #known = new Map<StandIn, Map<number, IdWords>>();
 
-  constructor(thread: ActorThread, border: Border) {
-    this.#thread = thread;
-    this.#border = border;
+  constructor(parts: BondsParts) {
+    this.#parts = parts;
   }
 
   /** Something about a stand-in's relations has changed. */
   look(standIn: StandIn): void {
-    const { relations } = this.#thread;
-    const known = this.#known.get(standIn) ?? new Map<number, IdWords>();
-    for (let node = relations.takeNews(standIn.index); node !== 0;) {
-      const next = relations.nextNews(node);
-      const news = relations.read(node, standIn);
-      if (news !== undefined) known.delete(idKey(news.other.low, news.other.high));
-      node = next;
-    }
+    const { thread: { relations }, border, watches } = this.#parts;
+    // News wait for an actor that was asked for. They are not for the next one of a name or key.
+    const isAwaited = standIn.actor === undefined && !border.follows(standIn);
+    const exits = isAwaited ? [] : this.#takeNews(standIn);
     relations.sweep(standIn);
     if (standIn.actor === undefined) return;
     const linked = new Map(
       relations.linkedTo(standIn).map((id) => [idKey(id.low, id.high), id] as const),
     );
-    for (const [key, id] of linked) if (!known.has(key)) this.#tell(FrameKind.link, standIn, id);
-    for (const [key, id] of known) if (!linked.has(key)) this.#tell(FrameKind.unlink, standIn, id);
+    const known = this.#known.get(standIn) ?? new Map<number, IdWords>();
+    for (const { other, reason, incarnation } of exits) {
+      const kind = known.delete(idKey(other.low, other.high)) ? FrameKind.unlink : FrameKind.link;
+      this.#tell(kind, standIn, other, exitEvent(reason, true, incarnation));
+    }
+    // An exit must not come after a link of the next start, which it would break.
+    watches.tell(standIn.peer);
+    for (const [key, id] of linked)
+      if (!known.has(key) && !this.#tell(FrameKind.link, standIn, id, NO_EXIT)) linked.delete(key);
+    for (const [key, id] of known)
+      if (!linked.has(key)) this.#tell(FrameKind.unlink, standIn, id, NO_EXIT);
     if (linked.size > 0) this.#known.set(standIn, linked);
     else this.#known.delete(standIn);
   }
 
   /** The other node has made or ended a link with an actor here. */
   changed(peer: Peer, own: IdWords, frame: Frame): void {
-    const { relations } = this.#thread;
-    const other = { low: frame.fromLow, high: frame.fromHigh };
-    if (other.high >>> 16 !== peer.number) return;
-    const key = idKey(own.low, own.high);
-    // The link may be one to a stand-in that follows a name.
-    const linked = peer.standInsOf(other).filter((standIn) => relations.isLinked(standIn, own));
-    if (frame.kind === FrameKind.unlink) {
-      for (const standIn of peer.standInsOf(other)) this.#known.get(standIn)?.delete(key);
-      for (const standIn of linked) relations.unlink(standIn, own);
-      return;
-    }
-    const { low } = linked[0] ?? this.#border.standInOf(peer, other, frame.number);
-    const standIn = peer.standInsOf(other).find((each) => each.low === low);
-    if (standIn === undefined) return;
-    this.#known.set(standIn, (this.#known.get(standIn) ?? new Map()).set(key, own));
-    if (linked.length === 0) relations.make(standIn, own, true);
+    const { thread, standIns } = this.#parts;
+    // Of an actor that has ended that node hears by its watch.
+    if (frame.fromHigh >>> 16 !== peer.number || !thread.isAlive(own.low, own.high)) return;
+    if (frame.kind === FrameKind.unlink) this.#unlink(peer, own, frame);
+    else if (!this.#link(peer, own, frame) && frame.detail === NO_EXIT) this.#refuse(peer, frame);
+    // A stand-in passes links on, as it does mail.
+    const passing = standIns.at(indexOfId(own.low));
+    if (passing !== undefined) this.look(passing);
   }
 
   /** An exit has broken all links of a stand-in. */
@@ -72,14 +85,80 @@ export class Bonds {
     this.#known.delete(standIn);
   }
 
-  #tell(kind: number, { peer, actor }: StandIn, own: IdWords): void {
-    const from = this.#border.actorOf(own.low, own.high);
-    const behaviour = this.#thread.behaviourOf(own.low, own.high);
-    peer.send(kind, {
-      ...actor,
-      fromLow: from.low,
-      fromHigh: from.high,
-      number: behaviour < 0 ? -1 : this.#border.tell(peer, behaviour),
-    });
+  #takeNews(standIn: StandIn): readonly News[] {
+    const { relations } = this.#parts.thread;
+    const taken: News[] = [];
+    for (let node = relations.takeNews(standIn.index); node !== 0;) {
+      const next = relations.nextNews(node);
+      const news = relations.read(node, standIn);
+      if (news !== undefined) taken.push(news);
+      node = next;
+    }
+    return taken;
+  }
+
+  /** False without room. */
+  #link(peer: Peer, own: IdWords, { fromLow, fromHigh, number, detail: exit }: Frame): boolean {
+    const { thread, standIns } = this.#parts;
+    const { relations } = thread;
+    const other = { low: fromLow, high: fromHigh };
+    // The link may be one to a stand-in that follows a name.
+    const linked = peer.standInsOf(other).find((standIn) => relations.isLinked(standIn, own));
+    // Of an actor that has ended no behaviour is told, and any will do for its last moment.
+    const isPassing = number < 0 && peer.standInsOf(other).length === 0;
+    const standIn = linked ?? ifRoom(() => isPassing
+      ? standIns.make(peer, other, thread.behaviourOf(own.low, own.high))
+      : this.#standInOf(peer, other, number));
+    if (standIn === undefined) return false;
+    const isMade = linked !== undefined || relations.make(standIn, own, true) !== 0;
+    if (isPassing) standIns.ended(standIn, { ...readExit(exit), text: '' });
+    else if (exit !== NO_EXIT) this.#end(standIn, own, exit);
+    else if (isMade) {
+      const known = this.#known.get(standIn) ?? new Map<number, IdWords>();
+      this.#known.set(standIn, known.set(idKey(own.low, own.high), own));
+    }
+    return isMade;
+  }
+
+  #standInOf(peer: Peer, other: IdWords, behaviour: number): StandIn | undefined {
+    if (behaviour < 0) return peer.standInsOf(other)[0];
+    const { low } = this.#parts.border.standInOf(peer, other, behaviour);
+    return peer.standInsOf(other).find((standIn) => standIn.low === low);
+  }
+
+  #unlink(peer: Peer, own: IdWords, { fromLow, fromHigh, detail: exit }: Frame): void {
+    const { thread } = this.#parts;
+    const { reason, incarnation } = readExit(exit);
+    for (const standIn of peer.standInsOf({ low: fromLow, high: fromHigh })) {
+      const now = thread.words[thread.blockOf(standIn.index) + ActorBlock.word.incarnation];
+      const isHeardOf = exit !== NO_EXIT && reason !== 'linkRefused' && incarnation < now;
+      if (!isHeardOf) this.#end(standIn, own, exit);
+    }
+  }
+
+  #end(standIn: StandIn, own: IdWords, exit: number): void {
+    const { relations } = this.#parts.thread;
+    this.#known.get(standIn)?.delete(idKey(own.low, own.high));
+    if (exit === NO_EXIT) relations.unlink(standIn, own);
+    else relations.sever(standIn, own, exit);
+  }
+
+  #refuse(peer: Peer, { low, high, fromLow, fromHigh }: Frame): void {
+    const { thread } = this.#parts;
+    const now = Atomics.load(thread.words, thread.blockOf(low) + ActorBlock.word.incarnation);
+    const detail = exitEvent('linkRefused', true, now);
+    peer.send(FrameKind.unlink,
+      { low: fromLow, high: fromHigh, fromLow: low, fromHigh: high, detail });
+  }
+
+  /** False for a link of an actor that has just ended: it is told with the news of that. */
+  #tell(kind: number, { peer, actor }: StandIn, own: IdWords, exit: number): boolean {
+    const { thread, border } = this.#parts;
+    const behaviour = thread.behaviourOf(own.low, own.high);
+    if (behaviour < 0 && kind === FrameKind.link && exit === NO_EXIT) return false;
+    const { low: fromLow, high: fromHigh } = border.idHere(own);
+    const number = behaviour < 0 ? -1 : border.tell(peer, behaviour);
+    peer.send(kind, { ...actor, fromLow, fromHigh, number, detail: exit });
+    return true;
   }
 }

@@ -40,6 +40,8 @@ export interface BorderParts {
   standInFor(actor: IdWords, behaviour: number, of?: Peer): IdWords;
   /** Whom a stand-in follows from actor to actor (SHARD-6, WHEREABOUTS-4), if it does. */
   keyOf(standIn: StandIn): Key | undefined;
+  /** As `HandOns.give`. */
+  handOn(peer: Peer, standIn: StandIn): void;
 }
 
 /** Of a sharded actor, or the name of one that the cluster has once. */
@@ -86,10 +88,12 @@ export class Border {
     );
   }
 
-  /**
-   * The actor that a block here is or stands for. As long as the other node has not told who that
-   * is, the block itself: it passes mail on.
-   */
+  /** True if a stand-in goes from actor to actor, with a name or a key. */
+  follows(standIn: StandIn): boolean {
+    return this.#parts.keyOf(standIn) !== undefined;
+  }
+
+  /** The actor that a block here is or stands for; as long as that is not known, the block. */
   actorOf(low: number, high: number): IdWords {
     const standIn = this.#parts.standInAt(low);
     if (standIn?.actor !== undefined && standIn.low === low && standIn.high === high)
@@ -204,15 +208,18 @@ export class Border {
     const { thread } = this.#parts;
     const behaviour = thread.behaviourOf(low, high);
     const peer = this.#peer as Peer;
-    const id = this.#tellKey(peer, low) ?? this.actorOf(low, high);
-    return { id, behaviour: behaviour < 0 ? -1 : this.tell(peer, behaviour) };
+    if (behaviour < 0) return { id: this.idHere({ low, high }), behaviour: -1 };
+    const standIn = this.#parts.standInAt(low);
+    const key = standIn === undefined ? undefined : this.#parts.keyOf(standIn);
+    const number = this.tell(peer, behaviour);
+    if (standIn !== undefined && key !== undefined)
+      return { id: this.#tellKey(peer, standIn, key), behaviour: number };
+    if (standIn !== undefined && standIn.actor === undefined) this.#parts.handOn(peer, standIn);
+    return { id: this.actorOf(low, high), behaviour: number };
   }
 
-  /** Tells a node once whom a stand-in follows, and gives its id. Undefined for other blocks. */
-  #tellKey(peer: Peer, low: number): IdWords | undefined {
-    const standIn = this.#parts.standInAt(low);
-    const key = standIn?.low === low ? this.#parts.keyOf(standIn) : undefined;
-    if (standIn === undefined || key === undefined) return undefined;
+  /** Tells a node once whom a stand-in follows, and gives its id. */
+  #tellKey(peer: Peer, standIn: StandIn, key: Key): IdWords {
     const own = this.idHere(standIn);
     if (peer.toldKeys.has(standIn)) return own;
     peer.toldKeys.add(standIn);

@@ -4,6 +4,7 @@ import { actor } from '../behaviour.js';
 import { group } from '../group.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { Counter } from '../fixtures/counter.js';
+import { settled } from '../fixtures/stepping.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
 
@@ -13,12 +14,6 @@ export const Other = actor(import.meta.url, 'Other', {
 
 function cluster(...nodes: string[]): SteppedCluster {
   return steppedCluster(nodes, { behaviours: [Counter, Other], workers: 1 });
-}
-
-async function settled<T>(nodes: SteppedCluster, promise: Promise<T>): Promise<T> {
-  promise.catch(() => undefined);
-  await nodes.settle();
-  return promise;
 }
 
 test('an actor is found by its name from any node, before and after it has it', async () => {

@@ -5,10 +5,9 @@
  *
  * EXCHANGE-1 (CLUSTER-C5): a silent node fails the asks to its actors, new ones too, and keeps its
  *   other mail waiting. Only when it is gone have its actors ended, with the reason `nodeLost`.
- * EXCHANGE-2 (CLUSTER-C8): what comes back from a link is undone: an ask fails, an actor that was
- *   to be started or found is missing, a message is a dead letter.
- * EXCHANGE-3: a malformed frame closes its connection. The frames around it count.
+ * EXCHANGE-2: a stand-in that a thread has made is taken care of before a reference to it crosses.
  */
+import type { ReturnCause } from '@ganglion/distribution';
 import { indexOfId } from '../actor-id.js';
 import type { Neighbour } from '../contract/cluster.js';
 import { settleDoubt } from '../doubt.js';
@@ -27,23 +26,23 @@ import { shipCorked } from './cork.js';
 import { Destinations } from './destinations.js';
 import { drain } from './drain.js';
 import type { ExchangeParts } from './exchange-parts.js';
-import { FrameKind, isRequest } from './frame.js';
-import type { Frame, FrameReader } from './frame.js';
+import { FrameKind } from './frame.js';
+import { HandOns } from './hand-ons.js';
 import { IncomingMail } from './incoming.js';
 import { Letters } from './letters.js';
 import { Looks } from './looks.js';
 import { OutgoingMail } from './outgoing.js';
 import type { Peer, StandIn } from './peer.js';
-import { unpack } from './pack.js';
 import type { Parcel } from './pack.js';
 import { Peers } from './peers.js';
+import { Reception } from './reception.js';
 import type { ActorRequest } from './request.js';
 import { Requests } from './requests.js';
 import { keyOf } from './shard-routes.js';
 import { Shapes } from './shapes.js';
 import { Stalls } from './stalls.js';
 import { StandIns } from './stand-ins.js';
-import { exitOf, missing } from './told-exit.js';
+import { missing } from './told-exit.js';
 import type { ToldExit } from './told-exit.js';
 import { Watches } from './watches.js';
 
@@ -59,59 +58,85 @@ export class Exchange {
   readonly #shapes: Shapes;
   readonly clusterActors: ClusterActors;
   readonly #border: Border;
-  readonly #letters: Letters;
-  readonly #attachments: Attachments;
   readonly #outgoing: OutgoingMail;
   readonly #incoming: IncomingMail;
   readonly #requests: Requests;
   readonly #watches: Watches;
   readonly #bonds: Bonds;
+  readonly #handOns: HandOns;
+  readonly #reception: Reception;
   readonly #destinations: Destinations;
   readonly #looks: Looks;
   readonly #stalls: Stalls;
 
   constructor(parts: ExchangeParts) {
-    const { thread, seat, root, blocks } = parts;
+    const { thread, seat, blocks } = parts;
     this.#parts = parts;
     this.#thread = thread;
-    this.#peers = new Peers(seat, () => this.#looks.request());
     this.#looks = new Looks(thread.timers, parts.wake);
     this.#stalls = new Stalls(parts);
-    this.#standIns = new StandIns(thread);
-    this.#border = new Border({
-      thread,
-      node: seat.number,
-      root,
-      standInAt: (low) => this.#standIns.at(indexOfId(low)),
-      standInFor: (...which) => this.#standInFor(...which),
-      keyOf: (standIn) => this.clusterActors.keyOf(standIn),
-    });
+    const peers = (this.#peers = new Peers(seat, () => this.#looks.request()));
+    const standIns = (this.#standIns = new StandIns(thread));
+    const border = (this.#border = this.#makeBorder());
     const shapes = (this.#shapes = new Shapes(thread.directory));
-    this.#attachments = new Attachments(thread);
-    const cargo = new Cargo(thread, this.#border, this.#attachments);
-    const mail = { thread, border: this.#border, shapes, attachments: this.#attachments, cargo };
-    this.#letters = new Letters(mail);
-    this.#outgoing = new OutgoingMail(mail, this.#letters);
-    this.#incoming = new IncomingMail(mail);
-    this.#bonds = new Bonds(thread, this.#border);
-    this.#watches = new Watches(thread, this.#border, blocks);
-    this.#requests = new Requests({
-      ...parts, border: this.#border, shapes,
+    const attachments = new Attachments(thread);
+    const cargo = new Cargo(thread, border, attachments);
+    const mail = { thread, border, shapes, attachments, cargo };
+    const letters = new Letters(mail);
+    const outgoing = (this.#outgoing = new OutgoingMail(mail, letters, () => this.#lookAtReady()));
+    const incoming = (this.#incoming = new IncomingMail(mail));
+    const watches = (this.#watches = new Watches(thread, border, blocks));
+    const bonds = (this.#bonds = new Bonds({ thread, border, standIns, watches }));
+    const lives = {
+      found: (standIn: StandIn, actor: IdWords) => this.#found(standIn, actor),
+      end: (standIn: StandIn, exit: ToldExit) => this.#end(standIn, exit),
+    };
+    const handOns = (this.#handOns = new HandOns({ border, peers, standIns, ...lives }));
+    const requests = (this.#requests = new Requests({
+      ...parts, border, shapes,
       open: (text, behaviour) => this.clusterActors.shards.open(...keyOf(text), behaviour),
-    });
+    }));
     this.#destinations = new Destinations({
-      thread, seat, peers: this.#peers,
+      thread, seat, peers,
       found: (standIn, request) => this.#request(standIn, request),
       look: () => this.#looks.request(),
       missed: (standIn, text) => this.#end(standIn, missing('noActor', text)),
     });
-    this.clusterActors = new ClusterActors({
-      ...parts,
+    const clusterActors = (this.clusterActors = this.#makeClusterActors());
+    this.#reception = new Reception({
+      ...parts, ...lives, peers, border, standIns, attachments, letters, outgoing, incoming,
+      watches, bonds, handOns, requests, clusterActors,
+    });
+    for (const neighbour of seat.neighbours()) this.#changed(neighbour);
+    seat.take({
+      changed: (neighbour) => this.#changed(neighbour),
+      ended: (reason) => parts.fail(`the system is in its cluster no more: ${reason}`),
+      receive: (from, frames, attachment) => this.#receive(from, { frames, attachment }),
+      returned: (to, frames, cause, attachment) =>
+        this.#returned(to, { frames, attachment }, cause),
+      attachments,
+    });
+  }
+
+  #makeBorder(): Border {
+    const { thread, seat, root } = this.#parts;
+    return new Border({
+      thread, root, node: seat.number,
+      standInAt: (low) => this.#standIns.at(indexOfId(low)),
+      standInFor: (...which) => this.#standInFor(...which),
+      keyOf: (standIn) => this.clusterActors.keyOf(standIn),
+      handOn: (peer, standIn) => this.#handOns.give(peer, standIn),
+    });
+  }
+
+  #makeClusterActors(): ClusterActors {
+    return new ClusterActors({
+      ...this.#parts,
       border: this.#border,
       standIns: this.#standIns,
       requests: this.#requests,
       self: this.#peers.self,
-      lease: (name) => seat.lease(name),
+      lease: (name) => this.#parts.seat.lease(name),
       peers: () => this.#peers.all,
       isAwaited: (own) => this.#incoming.waitsFor(own),
       watch: (actor) => this.#watches.begin(this.#peers.self, actor),
@@ -121,15 +146,6 @@ export class Exchange {
       },
       end: (standIn, exit) => this.#end(standIn, exit),
     });
-    for (const neighbour of seat.neighbours()) this.#changed(neighbour);
-    seat.take({
-      changed: (neighbour) => this.#changed(neighbour),
-      ended: (reason) => parts.fail(`the system is in its cluster no more: ${reason}`),
-      receive: (from, frames, attachment) => this.#receive(from, { frames, attachment }),
-      returned: (to, frames, cause, attachment) =>
-        this.#returned(to, { frames, attachment }, cause),
-      attachments: this.#attachments,
-    });
   }
 
   /** Does what waits. */
@@ -137,7 +153,9 @@ export class Exchange {
     const { mail } = this.#thread;
     for (const peer of this.#peers.all) peer.flush();
     for (const parcel of this.#peers.takeLooped()) this.#receive(this.#peers.self.id, parcel);
-    for (let slot = mail.takeInbox(); slot !== 0;) {
+    const answers = mail.takeInbox();
+    if (answers !== 0) this.#lookAtReady();
+    for (let slot = answers; slot !== 0;) {
       const next = mail.nextSlot(slot);
       this.#incoming.answer(slot);
       slot = next;
@@ -151,13 +169,17 @@ export class Exchange {
   }
 
   #ship(): boolean {
-    const { mail } = this.#thread;
-    for (let index = mail.notices.takeReady(); index !== 0;) {
-      const next = mail.notices.nextReady(index);
-      if (mail.notices.receive(index)) this.#look(index);
+    this.#lookAtReady();
+    return this.#outgoing.step(this.#standIns) && this.#peers.isPacking;
+  }
+
+  #lookAtReady(): void {
+    const { notices } = this.#thread.mail;
+    for (let index = notices.takeReady(); index !== 0;) {
+      const next = notices.nextReady(index);
+      if (notices.receive(index)) this.#look(index);
       index = next;
     }
-    return this.#outgoing.step(this.#standIns) && this.#peers.isPacking;
   }
 
   /** True while something waits for room. */
@@ -197,7 +219,8 @@ export class Exchange {
 
   /** @throws what the seat throws if nobody can decide it */
   leave(): Promise<void> {
-    const hasMail = (): boolean => this.#outgoing.hasMail || this.#standIns.awaitWithMail;
+    const hasMail = (): boolean =>
+      this.#outgoing.hasMail || this.#standIns.awaitWithMail || this.#handOns.areOpen;
     return this.clusterActors.leave(() =>
       drain(this.#thread, this.#peers, hasMail).then(() => this.#parts.seat.leave()));
   }
@@ -279,10 +302,11 @@ export class Exchange {
     // A node that is gone, or not known yet: nobody that can be reached.
     if (peer === undefined) return NOBODY;
     // One that follows a name or a key stands for this actor only for now.
-    const known = peer.standInsOf(actor).find((one) => this.clusterActors.keyOf(one) === undefined);
+    const known = peer.standInsOf(actor).find((one) => !this.#border.follows(one));
     if (known !== undefined) return known;
+    const made = this.#standIns.make(peer, actor, behaviour);
     peer.send(FrameKind.watch, actor);
-    return this.#standIns.make(peer, actor, behaviour);
+    return made;
   }
 
   #end(standIn: StandIn, exit: ToldExit): void {
@@ -291,105 +315,25 @@ export class Exchange {
     if (this.clusterActors.lost(standIn, exit)) return;
     this.#destinations.forget(standIn);
     this.#requests.forget(standIn);
+    this.#handOns.ended(standIn, exit);
     this.#standIns.ended(standIn, exit);
   }
 
+  #found(standIn: StandIn, actor: IdWords): void {
+    this.#standIns.found(standIn, actor);
+    this.#handOns.found(standIn, actor);
+    this.#bonds.look(standIn);
+  }
+
   #receive(from: string, parcel: Parcel): void {
-    const peer = this.#peers.get(from);
-    this.#thread.mail.notices.wakeOnce(() => {
-      if (peer !== undefined && !this.#each(parcel, from, (frame) => this.#handle(peer, frame)))
-        this.#parts.seat.refuse(from);
-    });
-    this.#attachments.free(parcel.attachment);
+    this.#reception.receive(from, parcel);
     this.#peers.flush();
     this.#parts.poller?.found();
     if (this.isBusy || this.#waits) this.#looks.request();
   }
 
-  #each(parcel: Parcel, node: string, handle: (frame: FrameReader) => void): boolean {
-    return unpack(parcel, handle, (text) => this.#parts.emit({ kind: 'nodeRefused', node, text }));
-  }
-
-  #handle(peer: Peer, frame: FrameReader): void {
-    const own = this.#border.ownOf(frame);
-    switch (frame.kind) {
-      case FrameKind.tell:
-      case FrameKind.ask:
-        this.#incoming.deliver(peer, own, frame);
-        return;
-      case FrameKind.letter:
-        if (own !== undefined) this.#letters.receive(peer, own, frame);
-        return;
-      case FrameKind.bounce:
-        this.#letters.returned(this.#peers.addressee(peer.id, frame) ?? peer, frame, 'waiting');
-        return;
-      case FrameKind.reply: this.#outgoing.answered(peer, frame); return;
-      case FrameKind.behaviour: this.#border.learn(peer, frame); return;
-      case FrameKind.watch:
-        if (own !== undefined) this.#watches.begin(peer, own);
-        return;
-      case FrameKind.exit:
-        for (const standIn of peer.standInsOf(frame)) {
-          this.#bonds.broken(standIn);
-          this.#standIns.exited(standIn, exitOf(frame));
-        }
-        return;
-      case FrameKind.end:
-        for (const standIn of peer.standInsOf(frame)) this.#end(standIn, exitOf(frame));
-        if (own !== undefined) this.clusterActors.once.ended(own);
-        return;
-      case FrameKind.link:
-      case FrameKind.unlink:
-        if (own !== undefined) this.#bonds.changed(peer, own, frame);
-        return;
-      case FrameKind.signal:
-        if (own !== undefined)
-          this.#thread.mail.notices.signal(own.low, own.high, frame.detail & EXITS);
-        return;
-      case FrameKind.pause:
-      case FrameKind.resume:
-        for (const standIn of peer.standInsOf(frame))
-          standIn.isPaused = frame.kind === FrameKind.pause;
-        return;
-      default: if (!this.clusterActors.receive(peer, frame)) this.#handleRequest(peer, frame);
-    }
-  }
-
-  #handleRequest(peer: Peer, frame: Frame): void {
-    if (isRequest(frame)) {
-      const made = this.#requests.serve(peer, frame);
-      if (made !== undefined) this.#watches.begin(peer, made);
-      return;
-    }
-    const standIn = this.#requests.take(peer, frame.number);
-    if (frame.kind === FrameKind.found) {
-      if (standIn === undefined) {
-        if (frame.detail === 1) this.#requests.disown(peer, frame);
-      } else {
-        this.#standIns.found(standIn, frame);
-        this.#bonds.look(standIn);
-      }
-    } else if (frame.kind === FrameKind.missing && standIn !== undefined)
-      this.#end(standIn, { ...exitOf(frame), incarnation: undefined });
-  }
-
-  /** See EXCHANGE-2. */
-  #returned(to: string, parcel: Parcel, cause: 'notDelivered' | 'unknown'): void {
-    this.#each(parcel, to, (frame) => this.#undo(to, frame, cause));
-    this.#attachments.free(parcel.attachment);
+  #returned(to: string, parcel: Parcel, cause: ReturnCause): void {
+    this.#reception.returned(to, parcel, cause);
     this.#looks.request();
-  }
-
-  #undo(to: string, frame: Frame, cause: 'notDelivered' | 'unknown'): void {
-    const peer = this.#peers.addressee(to, frame);
-    if (peer === undefined) return;
-    peer.forgetTold();
-    if (frame.kind === FrameKind.tell) this.#letters.returned(peer, frame, cause);
-    if (frame.kind === FrameKind.ask) this.#outgoing.asks.returned(peer, frame.number);
-    if (isRequest(frame)) {
-      const standIn = this.#requests.take(peer, frame.number);
-      const text = `node ${to} is out of reach`;
-      if (standIn !== undefined) this.#end(standIn, missing('noActor', text));
-    }
   }
 }

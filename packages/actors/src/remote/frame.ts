@@ -40,7 +40,10 @@ export const FrameKind = Object.freeze({
   letter: 15,
   /** A `tell` as it was sent: there is no such actor. */
   bounce: 16,
-  /** An actor of the sender, of behaviour `number`, is linked to `low`, `high`, or no more. */
+  /**
+   * An actor of the sender, of behaviour `number`, is linked to `low`, `high`, or no more. With
+   * `detail` the link is broken by that exit (exit-event.ts).
+   */
   link: 17,
   unlink: 18,
   /** Who has the name in the payload? With `detail` 1 the sender wants to know each one to come. */
@@ -62,8 +65,12 @@ export const FrameKind = Object.freeze({
   open: 25,
   /** `low`, `high`, of behaviour `number`, follows the payload: a key, or if `detail` a name. */
   key: 26,
+  /** `low`, `high`, of behaviour `number`, stands for an actor that is not known there yet. */
+  unresolved: 27,
+  /** That is `fromLow`, `fromHigh`; with 0 there is none, as in `missing`. */
+  resolved: 28,
   /** This word and a payload: another `tell` with the head of the one before, which has no rest. */
-  repeat: 27,
+  repeat: 29,
 });
 
 /** One frame. What its kind does not use is 0. */

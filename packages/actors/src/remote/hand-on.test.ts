@@ -3,6 +3,8 @@ import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { countDeadLetters } from '../dead-letters.js';
+import { pass, settled } from '../fixtures/stepping.js';
+import { systemStats } from '../inspect.js';
 import { ref, reply, u32, value } from '../kinds.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import type { SteppedEnd } from '../testing/end.js';
@@ -51,22 +53,17 @@ export const Crier = actor(import.meta.url, 'Crier', {
   returned: (self) => void (self.state.back += 1),
 });
 
+/** Answers with an actor that it has only just asked for. */
+export const Broker = actor(import.meta.url, 'Broker', {
+  state: {},
+  messages: { hire: reply(ref<typeof Tally>()) },
+  receive: {
+    hire: (self, message) => message.reply(self.spawn(Tally, { count: 3 }, { node: 'b' })),
+  },
+});
+
 function cluster(...nodes: string[]): SteppedCluster {
-  return steppedCluster(nodes, { behaviours: [Tally, Keeper], workers: 1 });
-}
-
-async function settled<T>(nodes: SteppedCluster, promise: Promise<T>): Promise<T> {
-  promise.catch(() => undefined);
-  await nodes.settle();
-  return promise;
-}
-
-async function pass(nodes: SteppedCluster, ms: number): Promise<void> {
-  for (let passed = 0; passed < ms; passed += 1) {
-    await nodes.settle();
-    await nodes.system('a').time.run(1);
-  }
-  await nodes.settle();
+  return steppedCluster(nodes, { behaviours: [Tally, Keeper, Broker], workers: 1 });
 }
 
 /** Steps these ends alone, for as long as they have work. */
@@ -280,4 +277,58 @@ test('DRAIN-1: the last node does not wait for a name that nobody has', async ()
   const nodes = cluster('a');
   nodes.system('a').actorInCluster('nobody', Tally).tell.add();
   await expect(settled(nodes, nodes.system('a').leave())).resolves.toBeUndefined();
+});
+
+test.each(['b', 'c'])('HAND-ON-1: on %s an early reference outlives its giver', async (node) => {
+  const nodes = cluster('a', 'b', 'c');
+  const [a, taker] = [nodes.system('a'), nodes.system(node)];
+  const keeper = taker.spawn(0, Keeper);
+  taker.main.names.register('keeper', keeper);
+  const far = a.actorOn(node, 'keeper', Keeper);
+  await nodes.settle();
+  const tally = a.spawnOn('b', Tally);
+  far.tell.keep({ tally });
+  far.tell.poke();
+  await nodes.settle();
+  expect(await settled(nodes, tally.ask.get())).toBe(1);
+  nodes.change('a', 'gone');
+  await nodes.settle();
+  expect(await settled(nodes, keeper.ask.downs())).toEqual([]);
+});
+
+test('HAND-ON-1: an answer with such a reference names the actor itself', async () => {
+  const nodes = cluster('a', 'b', 'c');
+  const tally = await settled(nodes, nodes.system('c').spawnOn('a', Broker).ask.hire());
+  nodes.change('a', 'gone');
+  expect(await settled(nodes, tally.ask.get())).toBe(3);
+  expect(tally.id.node).toBe(2);
+});
+
+test('HAND-ON-1: a link through it holds, and it ends if there is no such actor', async () => {
+  const nodes = cluster('a', 'b', 'c');
+  const a = nodes.system('a');
+  const [linking, watching] = [a.spawnOn('c', Keeper), a.spawnOn('c', Keeper)];
+  await nodes.settle();
+  const tally = a.spawnOn('b', Tally);
+  linking.tell.link({ tally });
+  watching.tell.keep({ tally: a.actorOn('b', 'nobody', Tally) });
+  stepOnly(nodes.ends.filter((end) => !nodes.system('b').ends.includes(end)));
+  await nodes.settle();
+  a.exit(linking, 'killed');
+  await nodes.settle();
+  expect(tally.alive).toBe(false);
+  expect(await settled(nodes, watching.ask.downs())).toEqual(['noActor']);
+});
+
+test('HAND-ON-2: handed on before and after it was found, an actor takes one block', async () => {
+  const nodes = cluster('a', 'b', 'c');
+  const [a, c] = [nodes.system('a'), nodes.system('c')];
+  const keeper = a.spawnOn('c', Keeper);
+  await nodes.settle();
+  const tally = a.spawnOn('b', Tally);
+  for (let n = 0; n < 2; n += 1) {
+    keeper.tell.keep({ tally });
+    await nodes.settle();
+    expect(systemStats(c.main).actors.used).toBe(2);
+  }
 });

@@ -9,6 +9,8 @@
  *   over while it waits here is not delivered; one that a stand-in passes on takes the rest along.
  * INCOMING-4: what has come is delivered, also when its node is gone. That gets no frame any more:
  *   its next start would take an answer for that to an ask of its own.
+ * INCOMING-5: slots and heap come free as mail is handled; blocks may take that very mail. So a
+ *   message whose references find none is refused, and a sender that finds none is not named.
  */
 import { deadlineAt } from '../asking.js';
 import { ActorsError, textOf } from '../errors.js';
@@ -20,6 +22,7 @@ import { HOLDS_REFS } from '../phases.js';
 import { failedOutcome, readOutcome } from '../reply.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
+import { takeBlock } from '../value-message.js';
 import type { Attachments } from './attachments.js';
 import { answerOf, isPlain, valueOf } from './border.js';
 import type { Border } from './border.js';
@@ -31,7 +34,7 @@ import type { Frame, FrameReader } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
 import type { Shapes } from './shapes.js';
-import { takeBlock } from '../value-message.js';
+import { ifRoom } from './stand-ins.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const { askThread: ASK_THREAD, askTicket: ASK_TICKET, replySlot: REPLY_SLOT } = MessageSlot.plain;
@@ -220,6 +223,8 @@ export class IncomingMail {
       }
       if (error.code === 'ACTORS_EXITED')
         return this.#refuse(peer, frame, 'ACTORS_EXITED', 'has ended');
+      if (error.code === 'ACTORS_ACTORS_EXHAUSTED')
+        return this.#refuse(peer, frame, error.code, 'is on a node without room for references');
       // Threads that sleep have what others freed of their heap (SLEEPER-1).
       if (error.code === 'ACTORS_HEAP_EXHAUSTED') this.#thread.mail.notices.wakeAll();
       return false;
@@ -281,7 +286,8 @@ export class IncomingMail {
   /** The stand-in of a sender that takes letters back, or nobody (LETTER-1). */
   #senderOf(peer: Peer, { kind, number, fromLow, fromHigh }: Frame): IdWords {
     if (kind !== FrameKind.tell || number === 0) return NOBODY;
-    return this.#border.enterRef(peer, { low: fromLow, high: fromHigh }, number - 1);
+    const sender = { low: fromLow, high: fromHigh };
+    return ifRoom(() => this.#border.enterRef(peer, sender, number - 1)) ?? NOBODY;
   }
 
   /** Makes the message at word `at` an ask of this thread. */

@@ -32,7 +32,7 @@ test('LETTER-3: with a full heap a letter comes without its payload', async () =
   expect(systemStats(system.main).deadLetters.waiting).toBe(1);
 });
 
-test('LETTER-3, EXCHANGE-3: one without a slot is counted, and closes no connection', async () => {
+test('LETTER-3, RECEPTION-2: one without a slot is counted, and closes no connection', async () => {
   const { link, system } = await afterWriting();
   for (let n = 0; n < 300; n++) link.receive(FrameKind.bounce, link.last(FrameKind.tell));
   await system.settle();

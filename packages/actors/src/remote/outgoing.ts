@@ -50,12 +50,17 @@ export class OutgoingMail {
   readonly #letters: Letters;
   readonly #attachments: Attachments;
   readonly #cargo: Cargo;
+  readonly #adopt: () => void;
   /** Stand-ins whose mail waits (OUTGOING-1). */
   readonly #held = new Set<StandIn>();
   /** Messages that the present batch may still have, with the one in hand. */
   #left = 0;
 
-  constructor({ thread, border, shapes, attachments, cargo }: MailParts, letters: Letters) {
+  /** @param adopt takes care of the stand-ins that threads have made (EXCHANGE-2) */
+  constructor(
+    { thread, border, shapes, attachments, cargo }: MailParts, letters: Letters, adopt: () => void,
+  ) {
+    this.#adopt = adopt;
     this.asks = new RemoteAsks(thread);
     this.#thread = thread;
     this.#border = border;
@@ -187,6 +192,7 @@ export class OutgoingMail {
     const leftMs = isAsk ? this.asks.admit(peer, slot) : 0;
     if (isAsk && leftMs === 0) return;
     const carried = message.isValue ? valueOf(header) : message;
+    if (carried.refs.length > 0 || (header & HOLDS_REFS) !== 0) this.#adopt();
     const { payload, rest, attachment } = this.#cargo.leave(peer, carried, slot);
     const detail = header & (MESSAGE_MASK | HOLDS_REFS);
     // Named one by one: spreading them took a quarter of this thread's time.

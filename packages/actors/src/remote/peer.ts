@@ -42,7 +42,7 @@ export class Peer implements PackTarget {
   /** Stand-ins of keys and names that it was told of (SHARD-6, WHEREABOUTS-4). */
   toldKeys = new WeakSet<StandIn>();
   /** Stand-ins here for the same actors as some there, by the `idKey` of those. */
-  readonly keys = new Map<number, IdWords>();
+  readonly keys = new Map<number, StandIn>();
   /** Index here by its number there; undefined for one that differs here. */
   readonly behaviours = new Map<number, number | undefined>();
   /** By `idKey` of the actor (STAND-IN-1). */

@@ -9,7 +9,7 @@ import { reportRefusals } from './refusal-reports.js';
 test.each([
   ['cut short', encodeFrame(FrameKind.watch, {}).subarray(0, 20), '20 bytes are no whole frame'],
   ['of no kind', encodeFrame(99, {}), 'no frame with a head has the kind 99'],
-])('EXCHANGE-3: a frame %s closes its connection, and harms no other', async (_, wrong, text) => {
+])('RECEPTION-2: a frame %s closes its connection, and harms no other', async (_, wrong, text) => {
   const { link, system } = near();
   const total = system.spawn(0, Total);
   const { low } = total as ActorRef as ActorRefObject;

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
+import { settled } from '../fixtures/stepping.js';
 import { ref, reply, u32, value } from '../kinds.js';
 import { child, supervisor, template } from '../supervisor-spec.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
@@ -54,12 +55,6 @@ function cluster(...nodes: string[]): SteppedCluster {
   begun.length = 0;
   ended.length = 0;
   return steppedCluster(nodes, { behaviours: [Clerk, Watcher], workers: 2 });
-}
-
-async function settled<T>(nodes: SteppedCluster, promise: Promise<T>): Promise<T> {
-  promise.catch(() => undefined);
-  await nodes.settle();
-  return promise;
 }
 
 async function pass(nodes: SteppedCluster, ms: number): Promise<void> {

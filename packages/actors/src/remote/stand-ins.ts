@@ -8,6 +8,7 @@
  *   its end, which refuses the mail that waits.
  */
 import { indexOfId } from '../actor-id.js';
+import { ActorsError } from '../errors.js';
 import { exitEvent } from '../exit-event.js';
 import { createFinalEnd, freeArgs } from '../final-end.js';
 import type { FinalEnd } from '../final-end.js';
@@ -181,5 +182,15 @@ export class StandIns {
     this.#thread.dropped.clear(index);
     const error = text === '' ? undefined : new Error(text);
     this.#finalEnd(index, reason, error, exitEvent(reason, true, incarnation));
+  }
+}
+
+/** What `make` gives; undefined if it needs a block and none is free. */
+export function ifRoom<T>(make: () => T): T | undefined {
+  try {
+    return make();
+  } catch (error) {
+    if (error instanceof ActorsError && error.code === 'ACTORS_ACTORS_EXHAUSTED') return undefined;
+    throw error;
   }
 }

@@ -4,16 +4,23 @@
  *
  * WATCH-1: a node is told each exit, in order, and then that the actor has ended for good. One that
  *   had ended before is told as such at once.
+ * WATCH-2: without a free monitor the actor is looked at from time to time, until one is free. Then
+ *   the last of several exits is told, and an end as `noActor`.
  */
 import { indexOfId } from '../actor-id.js';
 import type { ExitReason } from '../contract/behaviour.js';
-import { reasonNumber } from '../phases.js';
+import { ActorBlock } from '../layouts.js';
+import { reasonNumber, reasonOf } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
+import { ifRoom } from './stand-ins.js';
+
+/** A search for a free monitor reads them all. */
+const RETRY_MS = 100;
 
 /** Makes and ends blocks of the control thread. */
 export interface DeputyBlocks {
@@ -28,6 +35,14 @@ interface Watched {
   incarnation: number;
 }
 
+/** A watch that has no monitor yet. */
+interface Unrecorded {
+  readonly peer: Peer;
+  readonly watched: Watched;
+  /** The start whose exit is the next to be told. */
+  readonly incarnation: number;
+}
+
 /** See the file's header. */
 export class Watches {
   readonly #thread: ActorThread;
@@ -36,6 +51,7 @@ export class Watches {
   readonly #watched = new Map<number, Watched>();
   /** By the index of its deputy. */
   readonly #peers = new Map<number, Peer>();
+  readonly #unrecorded: Unrecorded[] = [];
 
   constructor(thread: ActorThread, border: Border, blocks: DeputyBlocks) {
     this.#thread = thread;
@@ -45,60 +61,97 @@ export class Watches {
 
   /** A node has a stand-in for an actor. */
   begin(peer: Peer, own: IdWords): void {
-    peer.deputy ??= this.#deputyOf(peer);
     const key = idKey(own.low, own.high);
     const watched = this.#watched.get(key) ??
       { id: own, peers: new Set(), reason: 'noActor', incarnation: 0 };
     if (watched.peers.has(peer)) return;
     watched.peers.add(peer);
     this.#watched.set(key, watched);
-    if (this.#thread.relations.make(peer.deputy, own, false) !== 0) return;
-    // Without a record its end would stay unknown there.
-    watched.peers.delete(peer);
-    this.#tellEnd(peer, own, 'noActor', 0, 'no monitor is free (option relations)');
+    const incarnation = Math.max(1, this.#wordOf(own, 'incarnation'));
+    // While others wait, one that is free is theirs.
+    if (this.#unrecorded.length > 0 || !this.#record(peer, own))
+      this.#wait({ peer, watched, incarnation });
   }
 
   /** True for a deputy, whose news were told. */
   look(index: number): boolean {
     const peer = this.#peers.get(index);
-    if (peer?.deputy === undefined) return false;
+    if (peer !== undefined) this.tell(peer);
+    return peer !== undefined;
+  }
+
+  /** Tells a node of the exits that there have been. */
+  tell(peer: Peer): void {
+    if (peer.deputy === undefined) return;
     const { relations } = this.#thread;
     relations.sweep(peer.deputy);
-    for (let node = relations.takeNews(index); node !== 0;) {
+    for (let node = relations.takeNews(indexOfId(peer.deputy.low)); node !== 0;) {
       const next = relations.nextNews(node);
       const news = relations.read(node, peer.deputy);
       if (news !== undefined) this.#tell(peer, news.other, news.reason, news.incarnation);
       node = next;
     }
-    return true;
   }
 
   /** A supervisor starts the actor no more. */
   released(own: IdWords): void {
     const watched = this.#watched.get(idKey(own.low, own.high));
     if (watched === undefined) return;
-    for (const peer of watched.peers) if (peer.deputy) this.look(indexOfId(peer.deputy.low));
-    for (const peer of watched.peers)
-      this.#tellEnd(peer, own, watched.reason, watched.incarnation, '');
+    for (const peer of watched.peers) this.tell(peer);
+    for (const peer of watched.peers) this.#tellEnd(peer, own, watched.reason, watched.incarnation);
   }
 
   /** A node is gone. */
   forget(peer: Peer): void {
-    if (peer.deputy === undefined) return;
-    this.#peers.delete(indexOfId(peer.deputy.low));
     for (const [key, { peers }] of this.#watched) {
       peers.delete(peer);
       if (peers.size === 0) this.#watched.delete(key);
     }
     const { deputy } = peer;
+    if (deputy === undefined) return;
+    this.#peers.delete(indexOfId(deputy.low));
     peer.deputy = undefined;
     this.#blocks.close(deputy);
     this.#thread.relations.exits.ended(deputy, 0);
   }
 
+  /** False without room. */
+  #record(peer: Peer, own: IdWords): boolean {
+    peer.deputy ??= ifRoom(() => this.#deputyOf(peer));
+    return peer.deputy !== undefined && this.#thread.relations.make(peer.deputy, own, false) !== 0;
+  }
+
+  #wait(watch: Unrecorded): void {
+    if (this.#unrecorded.push(watch) === 1)
+      this.#thread.timers.after(RETRY_MS, () => this.#retry());
+  }
+
+  /** See WATCH-2. */
+  #retry(): void {
+    let hasRoom = true;
+    for (const watch of this.#unrecorded.splice(0)) {
+      const { peer, watched: { id, peers } } = watch;
+      if (!peers.has(peer)) continue;
+      hasRoom &&= this.#record(peer, id);
+      // After the monitor, which tells what is later than this.
+      const incarnation = this.#wordOf(id, 'incarnation');
+      const reason = reasonOf(this.#wordOf(id, 'exitReason')) ?? 'noActor';
+      if (!this.#thread.isAlive(id.low, id.high)) {
+        if (!hasRoom) this.#tellEnd(peer, id, 'noActor', 0);
+        continue;
+      }
+      if (incarnation > watch.incarnation) this.#tell(peer, id, reason, incarnation - 1);
+      if (!hasRoom) this.#wait({ ...watch, incarnation: Math.max(1, incarnation) });
+    }
+  }
+
+  #wordOf({ low }: IdWords, name: 'incarnation' | 'exitReason'): number {
+    return Atomics.load(this.#thread.words, this.#thread.blockOf(low) + ActorBlock.word[name]);
+  }
+
   #tell(peer: Peer, own: IdWords, reason: ExitReason, incarnation: number): void {
     if (!this.#thread.isAlive(own.low, own.high)) {
-      this.#tellEnd(peer, own, reason, incarnation, '');
+      this.#tellEnd(peer, own, reason, incarnation);
       return;
     }
     const watched = this.#watched.get(idKey(own.low, own.high));
@@ -107,19 +160,13 @@ export class Watches {
     peer.send(FrameKind.exit, { ...actor, number: incarnation, detail: reasonNumber(reason) });
   }
 
-  #tellEnd(
-    peer: Peer, own: IdWords, reason: ExitReason, incarnation: number, text: string,
-  ): void {
+  #tellEnd(peer: Peer, own: IdWords, reason: ExitReason, incarnation: number): void {
     const key = idKey(own.low, own.high);
     const peers = this.#watched.get(key)?.peers;
     peers?.delete(peer);
     if (peers?.size === 0) this.#watched.delete(key);
-    peer.send(FrameKind.end, {
-      ...this.#border.idHere(own),
-      number: incarnation,
-      detail: reasonNumber(reason),
-      payload: new TextEncoder().encode(text),
-    });
+    const actor = this.#border.idHere(own);
+    peer.send(FrameKind.end, { ...actor, number: incarnation, detail: reasonNumber(reason) });
   }
 
   #deputyOf(peer: Peer): IdWords {

@@ -1,0 +1,190 @@
+/** Links and watches between nodes where the exit is early, or a node is full. */
+import { expect, test } from 'vitest';
+import { actor } from '../behaviour.js';
+import { countDeadLetters } from '../dead-letters.js';
+import { pass, settled } from '../fixtures/stepping.js';
+import { ref, reply, u32, value } from '../kinds.js';
+import { child, supervisor } from '../supervisor-spec.js';
+import { steppedCluster } from '../testing/stepped-cluster.js';
+import type { SteppedCluster } from '../testing/stepped-cluster.js';
+import type { SteppedOptions } from '../testing/stepped.js';
+
+const Other = { other: ref() };
+
+/** Ends as it is told, at once after a link if it is given another. */
+export const Brief = actor(import.meta.url, 'Brief', {
+  state: { count: u32 },
+  messages: {
+    link: Other, linkAndFail: Other, linkAndStop: Other, hold: { ...Other, times: u32 },
+    fail: {}, stop: {}, add: {}, get: reply(u32), greet: Other,
+  },
+  receive: {
+    link: (self, { other }) => self.link(other),
+    linkAndFail: (self, { other }) => {
+      self.link(other);
+      throw new Error('as told');
+    },
+    linkAndStop: (self, { other }) => {
+      self.link(other);
+      self.stop();
+    },
+    hold: (self, { other, times }) => {
+      for (let n = 0; n < times; n += 1) self.monitor(other);
+    },
+    fail: () => { throw new Error('as told'); },
+    stop: (self) => self.stop(),
+    add: (self) => void (self.state.count += 1),
+    get: (self, message) => message.reply(self.state.count),
+    greet: () => undefined,
+  },
+  down: () => undefined,
+});
+
+/** Outlives its links, and keeps the reasons. */
+export const Witness = actor(import.meta.url, 'Witness', {
+  init: (): string[] => [],
+  messages: {
+    link: Other, monitor: Other, poke: { other: ref<typeof Brief>() },
+    heard: reply(value<string[]>()),
+  },
+  receive: {
+    link: (self, { other }) => self.link(other),
+    monitor: (self, { other }) => void self.monitor(other),
+    poke: (_self, { other }) => other.tell.add(),
+    heard: (self, message) => message.reply(self.state),
+  },
+  exited: (self, { reason }) => void self.state.push(`exited ${reason}`),
+  down: (self, { reason }) => void self.state.push(`down ${reason}`),
+  returned: (self) => void self.state.push('returned'),
+});
+
+const RELATIONS = 8;
+const SUPERVISED = supervisor({ children: [child('x', Brief)] });
+
+function cluster(sizes: Partial<SteppedOptions> = {}) {
+  const options = { behaviours: [Brief, Witness], workers: 1, ...sizes };
+  const nodes = steppedCluster(['a', 'b', 'c'], options);
+  return { nodes, a: nodes.system('a'), b: nodes.system('b') };
+}
+
+/** An actor of b that has all relations of its node. */
+async function hoarder(nodes: SteppedCluster) {
+  const b = nodes.system('b');
+  const holder = b.spawn(0, Brief);
+  holder.tell.hold({ other: b.spawn(0, Brief), times: RELATIONS });
+  await nodes.settle();
+  return holder;
+}
+
+test.each([
+  ['linkAndFail', 'started', 'exited crashed'],
+  ['linkAndFail', 'asked for', 'exited crashed'],
+  ['linkAndStop', 'started', 'exited normal'],
+] as const)('BOND-2: %s with an actor that was %s', async (message, when, heard) => {
+  const { nodes, a } = cluster();
+  const other = a.spawnOn('b', Witness);
+  if (when === 'started') await nodes.settle();
+  a.spawn(0, Brief).tell[message]({ other });
+  await nodes.settle();
+  expect(await settled(nodes, other.ask.heard())).toEqual([heard]);
+});
+
+test.each(['stop', 'fail'] as const)('BOND-2: %s before the watch has come', async (message) => {
+  const { nodes, a } = cluster();
+  const other = a.spawnOn('b', Witness);
+  const tree = await settled(nodes, a.supervise('T', SUPERVISED));
+  const brief = message === 'stop' ? a.spawn(0, Brief) : tree.ref('x');
+  brief.tell.link({ other });
+  await a.settle();
+  brief.tell[message]();
+  await a.settle().then(() => a.time.run(200)).then(() => a.settle());
+  await nodes.settle();
+  const reason = message === 'stop' ? 'normal' : 'crashed';
+  expect(await settled(nodes, other.ask.heard())).toEqual([`exited ${reason}`]);
+});
+
+test('BOND-2: each start that links and fails is heard of once', async () => {
+  const { nodes, a } = cluster();
+  const other = a.spawnOn('b', Witness);
+  const brief = (await settled(nodes, a.supervise('T', SUPERVISED))).ref('x');
+  for (const isAtOnce of [true, false, true, false]) {
+    brief.tell[isAtOnce ? 'linkAndFail' : 'link']({ other });
+    await nodes.settle();
+    if (!isAtOnce) brief.tell.fail();
+    await pass(nodes, 1_000, 100);
+  }
+  expect(await settled(nodes, other.ask.heard())).toEqual(Array(4).fill('exited crashed'));
+});
+
+test('BOND-1: a link holds through a name that a node gave to an actor of another', async () => {
+  const { nodes, a } = cluster();
+  const named = a.spawnOn('b', Witness);
+  await nodes.settle();
+  a.main.names.register('x', named);
+  const c = nodes.system('c');
+  const brief = c.spawn(0, Brief);
+  brief.tell.link({ other: c.actorOn('a', 'x', Witness) });
+  await nodes.settle();
+  brief.tell.fail();
+  await nodes.settle();
+  expect(await settled(nodes, named.ask.heard())).toEqual(['exited crashed']);
+});
+
+test('BOND-3: a node without relations refuses a link, and takes it when it has some', async () => {
+  const { nodes, a } = cluster({ relations: RELATIONS });
+  const holder = await hoarder(nodes);
+  const [witness, other] = [a.spawn(0, Witness), a.spawnOn('b', Brief)];
+  witness.tell.link({ other });
+  await nodes.settle();
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['exited linkRefused']);
+  expect(await settled(nodes, other.ask.get())).toBe(0);
+  holder.tell.stop();
+  await pass(nodes, 200, 100);
+  witness.tell.link({ other });
+  await nodes.settle();
+  a.exit(witness, 'killed');
+  await nodes.settle();
+  expect(other.alive).toBe(false);
+});
+
+test.each([
+  [true, 'down crashed'], [false, 'down noActor'],
+])('WATCH-2: an actor lives until its end, with room later: %s', async (hasRoom, heard) => {
+  const { nodes, a } = cluster({ relations: RELATIONS });
+  const holder = await hoarder(nodes);
+  const [witness, other] = [a.spawn(0, Witness), a.spawnOn('b', Brief)];
+  witness.tell.monitor({ other });
+  await nodes.settle();
+  if (hasRoom) holder.tell.stop();
+  await pass(nodes, 300, 100);
+  expect(await settled(nodes, other.ask.get())).toBe(0);
+  other.tell.fail();
+  await pass(nodes, 300, 100);
+  expect(await settled(nodes, witness.ask.heard())).toEqual([heard]);
+});
+
+test('WATCH-2: a restart is told without a monitor', async () => {
+  const { nodes, a, b } = cluster({ relations: RELATIONS });
+  b.main.names.register('x', (await settled(nodes, b.supervise('T', SUPERVISED))).ref('x'));
+  await hoarder(nodes);
+  const [witness, other] = [a.spawn(0, Witness), a.actorOn('b', 'x', Brief)];
+  witness.tell.monitor({ other });
+  other.tell.fail();
+  await pass(nodes, 1_000, 100);
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['down crashed']);
+});
+
+test('INCOMING-5, BOND-3: a node without blocks goes on with what needs none', async () => {
+  const { nodes, a, b } = cluster({ maxActors: 8 });
+  const other = a.spawnOn('b', Brief);
+  await nodes.settle();
+  for (let n = 1; n < 8; n += 1) b.spawn(0, Brief);
+  const witness = a.spawn(0, Witness);
+  other.tell.greet({ other: witness });
+  witness.tell.poke({ other });
+  witness.tell.link({ other });
+  await nodes.settle();
+  expect(await settled(nodes, other.ask.get())).toBe(1);
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['exited linkRefused']);
+  expect(countDeadLetters(a.memory).waiting).toBe(1);
+});

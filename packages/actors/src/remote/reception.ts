@@ -1,0 +1,147 @@
+/**
+ * Frames that come from other nodes, and those that a link gives back: which part has each.
+ *
+ * RECEPTION-1 (CLUSTER-C8): what comes back from a link is undone: an ask fails, an actor that was
+ *   to be started or found is missing, a message is a dead letter.
+ * RECEPTION-2: a malformed frame closes its connection. The frames around it count.
+ */
+import type { ReturnCause } from '@ganglion/distribution';
+import { EXITS } from '../phases.js';
+import type { IdWords } from '../spawn.js';
+import type { Attachments } from './attachments.js';
+import type { Bonds } from './bonds.js';
+import type { ClusterActors } from './cluster-actors.js';
+import type { ExchangeParts } from './exchange-parts.js';
+import { FrameKind, isRequest } from './frame.js';
+import type { Frame, FrameReader } from './frame.js';
+import type { HandOns, HandOnsParts } from './hand-ons.js';
+import type { IncomingMail } from './incoming.js';
+import type { Letters } from './letters.js';
+import type { OutgoingMail } from './outgoing.js';
+import { unpack } from './pack.js';
+import type { Parcel } from './pack.js';
+import type { Peer } from './peer.js';
+import type { Requests } from './requests.js';
+import { exitOf, missing } from './told-exit.js';
+import type { Watches } from './watches.js';
+
+export interface ReceptionParts extends Pick<ExchangeParts, 'thread' | 'seat' | 'emit'>,
+  HandOnsParts {
+  readonly attachments: Attachments;
+  readonly letters: Letters;
+  readonly outgoing: OutgoingMail;
+  readonly incoming: IncomingMail;
+  readonly watches: Watches;
+  readonly bonds: Bonds;
+  readonly handOns: HandOns;
+  readonly requests: Requests;
+  readonly clusterActors: ClusterActors;
+}
+
+/** See the file's header. */
+export class Reception {
+  readonly #parts: ReceptionParts;
+
+  constructor(parts: ReceptionParts) {
+    this.#parts = parts;
+  }
+
+  receive(from: string, parcel: Parcel): void {
+    const { thread, seat, peers, attachments } = this.#parts;
+    const peer = peers.get(from);
+    thread.mail.notices.wakeOnce(() => {
+      if (peer !== undefined && !this.#each(parcel, from, (frame) => this.#handle(peer, frame)))
+        seat.refuse(from);
+    });
+    attachments.free(parcel.attachment);
+  }
+
+  /** See RECEPTION-1. */
+  returned(to: string, parcel: Parcel, cause: ReturnCause): void {
+    this.#each(parcel, to, (frame) => this.#undo(to, frame, cause));
+    this.#parts.attachments.free(parcel.attachment);
+  }
+
+  #each(parcel: Parcel, node: string, handle: (frame: FrameReader) => void): boolean {
+    return unpack(parcel, handle, (text) => this.#parts.emit({ kind: 'nodeRefused', node, text }));
+  }
+
+  #handle(peer: Peer, frame: FrameReader): void {
+    const parts = this.#parts;
+    const own = parts.border.ownOf(frame);
+    switch (frame.kind) {
+      case FrameKind.tell:
+      case FrameKind.ask:
+        parts.incoming.deliver(peer, own, frame);
+        return;
+      case FrameKind.reply: parts.outgoing.answered(peer, frame); return;
+      case FrameKind.bounce:
+        parts.letters.returned(parts.peers.addressee(peer.id, frame) ?? peer, frame, 'waiting');
+        return;
+      case FrameKind.behaviour: parts.border.learn(peer, frame); return;
+      case FrameKind.unresolved: parts.handOns.take(peer, frame); return;
+      case FrameKind.resolved: parts.handOns.resolved(peer, frame); return;
+      case FrameKind.letter:
+      case FrameKind.watch:
+      case FrameKind.link:
+      case FrameKind.unlink:
+      case FrameKind.signal:
+        if (own !== undefined) this.#handleOwn(peer, own, frame);
+        return;
+      case FrameKind.exit:
+        for (const standIn of peer.standInsOf(frame)) {
+          parts.bonds.broken(standIn);
+          parts.standIns.exited(standIn, exitOf(frame));
+        }
+        return;
+      case FrameKind.end:
+        for (const standIn of peer.standInsOf(frame)) parts.end(standIn, exitOf(frame));
+        if (own !== undefined) parts.clusterActors.once.ended(own);
+        return;
+      case FrameKind.pause:
+      case FrameKind.resume:
+        for (const standIn of peer.standInsOf(frame))
+          standIn.isPaused = frame.kind === FrameKind.pause;
+        return;
+      default: if (!parts.clusterActors.receive(peer, frame)) this.#handleRequest(peer, frame);
+    }
+  }
+
+  /** A frame about an actor of this node. */
+  #handleOwn(peer: Peer, own: IdWords, frame: Frame): void {
+    const { thread, letters, watches, bonds } = this.#parts;
+    if (frame.kind === FrameKind.letter) letters.receive(peer, own, frame);
+    else if (frame.kind === FrameKind.watch) watches.begin(peer, own);
+    else if (frame.kind === FrameKind.signal)
+      thread.mail.notices.signal(own.low, own.high, frame.detail & EXITS);
+    else bonds.changed(peer, own, frame);
+  }
+
+  #handleRequest(peer: Peer, frame: Frame): void {
+    const { requests, watches, found, end } = this.#parts;
+    if (isRequest(frame)) {
+      const made = requests.serve(peer, frame);
+      if (made !== undefined) watches.begin(peer, made);
+      return;
+    }
+    const standIn = requests.take(peer, frame.number);
+    if (frame.kind === FrameKind.found) {
+      if (standIn !== undefined) found(standIn, frame);
+      else if (frame.detail === 1) requests.disown(peer, frame);
+    } else if (frame.kind === FrameKind.missing && standIn !== undefined)
+      end(standIn, { ...exitOf(frame), incarnation: undefined });
+  }
+
+  #undo(to: string, frame: Frame, cause: ReturnCause): void {
+    const { peers, letters, outgoing, requests, end } = this.#parts;
+    const peer = peers.addressee(to, frame);
+    if (peer === undefined) return;
+    peer.forgetTold();
+    if (frame.kind === FrameKind.tell) letters.returned(peer, frame, cause);
+    if (frame.kind === FrameKind.ask) outgoing.asks.returned(peer, frame.number);
+    if (isRequest(frame)) {
+      const standIn = requests.take(peer, frame.number);
+      if (standIn !== undefined) end(standIn, missing('noActor', `node ${to} is out of reach`));
+    }
+  }
+}

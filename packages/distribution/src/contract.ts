@@ -155,6 +155,7 @@ export interface Consensus {
   lease(name: string): Promise<Lease>;
   members(): readonly string[];
   /**
+   * Resolves when the group has decided it. The removal of the last member waits for another one.
    * @throws DistributionError DISTRIBUTION_JOIN_REFUSED where the implementation has one member for
    *   good.
    */

@@ -45,7 +45,7 @@ export { swimNode } from './membership/swim-node.js';
 export type { SwimNode } from './membership/swim-node.js';
 export { requiresConsensus } from './operations.js';
 export type { RaftWitness } from './raft/contract.js';
-export { raft } from './raft/raft-consensus.js';
+export { raft } from './raft/raft.js';
 export { raftDefaults } from './raft/raft-options.js';
 export type { RaftOptions } from './raft/raft-options.js';
 export { resolveSingleOptions, singleDefaults } from './single/options.js';

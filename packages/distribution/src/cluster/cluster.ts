@@ -4,7 +4,7 @@ import { openPort } from '../links/port.js';
 import type { Port } from '../links/port.js';
 import { swimNode } from '../membership/swim-node.js';
 import { MessageLinks } from '../message-links.js';
-import { raft } from '../raft/raft-consensus.js';
+import { raft } from '../raft/raft.js';
 import { ClusterNode } from './cluster-node.js';
 import { Entrance } from './entrance.js';
 import { decodeMessage, encodeMessage } from './messages.js';
@@ -45,7 +45,7 @@ export interface Cluster {
   nodes(): readonly ClusterMember[];
   /**
    * Calls the listener for each later event, in order. When this node itself is removed, it stops
-   * after the event, see `ended`; the process may join again.
+   * after the event, see `ended`; the process may join again. The listener must not throw.
    * @returns what ends it
    */
   onChange(listener: (event: ClusterEvent) => void): () => void;
@@ -140,6 +140,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     earlierBoots: joinedIndex * BOOTS_PER_DISK,
     transport: port.service('raft'),
     witness: options.witness,
+    beforeSnapshot: async () => node?.saved(),
   }));
   ends.add(() => log.stop());
   const votersMax = options.consensus === undefined ? options.votersMax : Infinity;

@@ -42,3 +42,35 @@ it('ENTRANCE-1: the first node founds while the name of the cluster has no recor
   const discovery = { name: 'dns', find: () => Promise.reject(new Error('ENOTFOUND shop')) };
   expect((await machines.pass(machines.join('a', { discovery }))).number).toBe(1);
 });
+
+it('ENTRANCE-1: a discovery that never answers founds nothing, and ends with joinMs', async () => {
+  const machines = new ClusterMachines({ bootstrap: true, joinMs: 2_000 });
+  const discovery = { name: 'dns', find: () => new Promise<never>(() => undefined) };
+  await expect(machines.pass(machines.join('a', { discovery })))
+    .rejects.toThrow('within 2000 ms; asked: dns (no answer yet)');
+});
+
+it('takes an option that is undefined as not given', async () => {
+  const machines = new ClusterMachines({ joinMs: 1_000 });
+  const unset: object = { bootstrap: undefined, gpus: undefined, loadMs: undefined };
+  await expect(machines.pass(machines.join('a', unset)))
+    .rejects.toMatchObject({ code: 'DISTRIBUTION_CLUSTER_UNREACHABLE' });
+});
+
+it('REGISTRY-LOG-2: the log of a burst is kept until the registry is on disk', async () => {
+  const machines = new ClusterMachines({ bootstrap: true });
+  const storage = memoryStorage();
+  const [replace, openLog] = [storage.replace.bind(storage), storage.openLog.bind(storage)];
+  const { consensus } = await machines.pass(machines.join('a', { storage }));
+  storage.openLog = (name) => machines.time.timers.sleep(1).then(() => openLog(name));
+  storage.replace = async (name, bytes) => {
+    if (name === 'cluster/registry') await machines.time.timers.sleep(1_000);
+    await replace(name, bytes);
+  };
+  const burst = Array.from({ length: 20 }, () => consensus.propose(new Uint8Array(1_000_000)));
+  await machines.pass(Promise.all(burst));
+  await machines.time.run(100);
+  expect(await storage.list('raft/snapshot')).toEqual([]);
+  await machines.time.run(3_000);
+  expect(await storage.list('raft/snapshot')).toEqual(['raft/snapshot']);
+});

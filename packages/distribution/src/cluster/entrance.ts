@@ -60,7 +60,7 @@ export class Entrance {
 
   /** Resolves when the disk has the cluster's id, with its registry if another node gave it. */
   async pass(): Promise<RegistrySnapshot | undefined> {
-    const { disk, clock, timers, endMs, joinMs, seedList, random, onWaiting } = this.#parts;
+    const { disk, clock, timers, endMs, joinMs, random, onWaiting } = this.#parts;
     const startMs = clock.monotonicMs();
     let patienceMs = PATIENCE_MS;
     while (clock.monotonicMs() < endMs) {
@@ -68,7 +68,7 @@ export class Entrance {
         onWaiting(this.#unreachable(patienceMs).message);
         patienceMs *= 2;
       }
-      await seedList.refresh();
+      await this.#refresh();
       this.#ask();
       if (await this.#mayFound()) {
         await disk.write({ clusterId: drawToken(random), isFounder: true });
@@ -121,6 +121,15 @@ export class Entrance {
     // A port that refuses this node says what an operator must correct.
     if (cause instanceof DistributionError)
       this.#error = new DistributionError(cause.code, textOf(error));
+  }
+
+  /** A discovery that takes its time goes on beside the questions. */
+  async #refresh(): Promise<void> {
+    const { seedList, timers } = this.#parts;
+    await new Promise<void>((resolve) => {
+      const timer = timers.after(ASK_MS, resolve);
+      void seedList.refresh().then(() => timer.cancel()).then(resolve);
+    });
   }
 
   #ask(): void {

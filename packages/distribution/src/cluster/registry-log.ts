@@ -4,7 +4,7 @@
  * REGISTRY-LOG-1: the log forgets old commands, the copy does not need them: after a restart only
  *   what came later is read. Who has missed more takes the registry of another node over.
  * REGISTRY-LOG-2: reading never waits for the disk. A burst could else be forgotten before any node
- *   has read it. A node that dies between the log's snapshot and its own copy takes another's.
+ *   has read it. Raft's snapshot waits for the copy instead.
  */
 import { createHash } from 'node:crypto';
 import { msgpackCodec, RuntimeError } from '@ganglion/runtime';

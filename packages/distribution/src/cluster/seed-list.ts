@@ -39,6 +39,7 @@ export class SeedList {
   async refresh(): Promise<void> {
     if (this.#clock.monotonicMs() < this.#nextMs) return;
     this.#nextMs = Infinity;
+    this.#failure ||= ' (no answer yet)';
     try {
       const found = await this.#discovery.find();
       this.#addresses = [...new Set(found)].filter((each) => each !== this.#own)

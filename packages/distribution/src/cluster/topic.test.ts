@@ -29,7 +29,7 @@ describe('topics of one log', () => {
     const waiting = names.lease('keeper');
     await names.stop();
     await expect(waiting).rejects.toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
-    await lease.release();
+    expect(lease.isHeld()).toBe(false);
     const late = await runs.propose(bytes('goes on'));
     expect(late).toBe(1);
     // What came for nobody was given back.

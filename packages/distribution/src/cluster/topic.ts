@@ -30,6 +30,7 @@ export function untagged(name: string, command: Uint8Array): Uint8Array | undefi
 
 class Topic extends ConsensusFacade {
   readonly #topic: string;
+  readonly #leases = new Set<Lease>();
 
   constructor(consensus: Consensus, name: string) {
     super(consensus);
@@ -51,6 +52,8 @@ class Topic extends ConsensusFacade {
   /** Each topic has lease names of its own. */
   override async lease(name: string): Promise<Lease> {
     const lease = await super.lease(`${this.#topic}:${name}`);
+    for (const earlier of this.#leases) if (!earlier.isHeld()) this.#leases.delete(earlier);
+    this.#leases.add(lease);
     return {
       name,
       epoch: lease.epoch,
@@ -59,11 +62,19 @@ class Topic extends ConsensusFacade {
       release: () => lease.release(),
     };
   }
+
+  /** The shared consensus would renew its leases for ever. Without a quorum they end with that. */
+  override async stop(): Promise<void> {
+    for (const lease of this.#leases) lease.release().catch(() => undefined);
+    this.#leases.clear();
+    await super.stop();
+  }
 }
 
 /**
  * The part of a shared log that has this name, as a consensus of its own. Indices are those of the
- * shared log: they rise, with gaps where others have proposed. To stop it ends its own calls only.
+ * shared log: they rise, with gaps where others have proposed. To stop it ends its own calls and
+ * leases only.
  * @param name 1 to 64 letters, digits and `_./-`; `cluster` is that of the members
  */
 export function topic(consensus: Consensus, name: string): Consensus {

@@ -1,6 +1,6 @@
 import type { Clock, Timers } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
-import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
+import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
 
 /** PEM texts, as Node's TLS takes them. */
 export interface EtcdTls {
@@ -112,7 +112,7 @@ function requireEndpoint(endpoint: string): void {
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveEtcdOptions(options: EtcdOptions): ResolvedEtcdOptions {
   refuseUnknownKeys('etcd', options, [...PARTS, ...Object.keys(etcdDefaults)]);
-  const resolved = { ...etcdDefaults, ...options };
+  const resolved = withDefaults(etcdDefaults, options);
   const { endpoints, leaseMs, retryMs, commandBytesMax } = resolved;
   requireText('id', resolved.id, 128);
   requireInteger('endpoints.length', endpoints.length, { min: 1, max: 64 });

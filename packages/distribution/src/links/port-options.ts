@@ -1,5 +1,5 @@
 import type { Random, Timers, Transport } from '@ganglion/runtime/contract';
-import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
+import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
 
 /** How `openPort()` is made. */
 export interface PortOptions {
@@ -38,7 +38,7 @@ const KEYS = [
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolvePortOptions(options: PortOptions): ResolvedPortOptions {
   refuseUnknownKeys('port', options, KEYS);
-  const resolved = { ...portDefaults, ...options };
+  const resolved = withDefaults(portDefaults, options);
   requireText('cluster', resolved.cluster, 128);
   requireText('id', resolved.id, 128);
   requireInteger('handshakeMs', resolved.handshakeMs, { min: 1, max: 2 ** 31 - 1 });

@@ -3,7 +3,7 @@
  * the normal distribution. It owns the intervals between the heartbeats of one node, and no clock.
  */
 import type { FailureDetector } from '../contract.js';
-import { refuseUnknownKeys, requireInteger } from '../options.js';
+import { refuseUnknownKeys, requireInteger, withDefaults } from '../options.js';
 
 /** How a detector judges silence. */
 export interface PhiAccrualOptions {
@@ -49,7 +49,7 @@ export const phiAccrualDefaults: ResolvedPhiAccrualOptions = Object.freeze({
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolvePhiAccrualOptions(options: PhiAccrualOptions): ResolvedPhiAccrualOptions {
   refuseUnknownKeys('phi accrual', options, Object.keys(phiAccrualDefaults));
-  const resolved = { ...phiAccrualDefaults, ...options };
+  const resolved = withDefaults(phiAccrualDefaults, options);
   requireInteger('threshold', resolved.threshold, { min: 1, max: 300 });
   requireInteger('windowMax', resolved.windowMax, { min: 2, max: 2 ** 16 });
   requireInteger('deviationMinMs', resolved.deviationMinMs, { min: 1, max: 2 ** 31 });

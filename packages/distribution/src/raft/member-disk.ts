@@ -1,9 +1,11 @@
 import type { Storage } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
+import type { ResolvedRaftOptions } from './raft-options.js';
 import { RaftStore } from './raft-store.js';
 
 const NAME = 'raft';
 const BOOT_FILE = `${NAME}/boot`;
+const ID_FILE = `${NAME}/id`;
 
 /** What a member of a group has on its disk, which is its own until `close`. */
 export interface MemberDisk {
@@ -14,11 +16,8 @@ export interface MemberDisk {
 }
 
 /** @throws DistributionError DISTRIBUTION_STORAGE_IN_USE, DISTRIBUTION_LOG_CORRUPT */
-export async function openDisk({ storage, founders, earlierBoots }: {
-  readonly storage: Storage;
-  readonly founders: readonly string[];
-  readonly earlierBoots: number;
-}): Promise<MemberDisk> {
+export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk> {
+  const { id, storage, founders, earlierBoots, beforeSnapshot } = options;
   const lock = await storage.lock(`${NAME}/lock`);
   if (lock.kind === 'held') {
     throw new DistributionError('DISTRIBUTION_STORAGE_IN_USE',
@@ -26,11 +25,13 @@ export async function openDisk({ storage, founders, earlierBoots }: {
   }
   let opened: RaftStore | undefined;
   try {
+    await claim(storage, id);
     // The log comes first, then the boot, then what the log holds: so each proves the one before.
     const hasBoot = await storage.read(BOOT_FILE) !== undefined;
     if (hasBoot && (await storage.list(`${NAME}/log-`)).length === 0)
       throw missing(`${NAME}/log-*`, 'this member would forget what it promised');
-    const store = (opened = await RaftStore.open({ storage, name: NAME, founders }));
+    const store = (opened =
+      await RaftStore.open({ storage, name: NAME, founders, beforeSnapshot }));
     if (!hasBoot && store.stored.hardState.term > 0)
       throw missing(BOOT_FILE, 'the group would take this start for an earlier one');
     const boot = await nextBoot(storage, earlierBoots);
@@ -40,6 +41,15 @@ export async function openDisk({ storage, founders, earlierBoots }: {
     await lock.release();
     throw error;
   }
+}
+
+/** Under another id, a member's votes and entries would count for two. */
+async function claim(storage: Storage, id: string): Promise<void> {
+  const known = await storage.read(ID_FILE);
+  if (known === undefined) return storage.replace(ID_FILE, new TextEncoder().encode(id));
+  if (Buffer.from(id).equals(known)) return;
+  throw new DistributionError('DISTRIBUTION_STORAGE_IN_USE',
+    `the storage ${storage.place} is that of the member ${Buffer.from(known)}, not of ${id}`);
 }
 
 function missing(file: string, without: string): DistributionError {

@@ -25,4 +25,11 @@ describe('CLUSTER-C2: who votes after a change', () => {
     expect(withoutB(group('abc', 'd'))).toEqual(group('cda'));
     expect(withoutB(group('abc'))).toEqual(group('c', 'a'));
   });
+
+  it.each([['', 'a', 'bcde'], ['e', 'aeb', 'cd'], ['de', 'adebc', '']])(
+    'ELECTORATE-1: where %j answer the leader, %s vote', (alive, voters, learners) => {
+      const isAlive = (id: string): boolean => alive.includes(id);
+      expect(configurationAfter(group('a', 'bcde'), undefined, 'a', isAlive))
+        .toEqual(group(voters, learners));
+    });
 });

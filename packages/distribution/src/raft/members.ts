@@ -12,22 +12,24 @@ export function voterCount(members: number): number {
 }
 
 /**
- * Who votes after a change of members: as many as there are, at most 7, and an odd number. Voters
- * stay voters; learners follow in the order in which they came. The leader comes first and who is
- * not alive last: a group of two ends with the only one that votes.
+ * Who votes after a change of members, or without one: as many as there are, at most 7, and an odd
+ * number; fewer if most of them would not be alive, for those could decide nothing ever again.
+ * Voters stay voters; learners follow in the order in which they came. The leader comes first and
+ * who is not alive last: a group of two ends with the only one that votes.
  */
 export function configurationAfter(
   now: Configuration,
-  change: MemberChange,
+  change: MemberChange | undefined,
   leader: string,
   isAlive: (id: string) => boolean,
 ): Configuration {
-  const others = membersOf(now).filter((id) => !('remove' in change && change.remove === id));
-  const isNew = 'add' in change && !others.includes(change.add);
-  const all = isNew ? [...others, change.add] : others;
+  const all = new Set(membersOf(now));
+  if (change !== undefined && 'add' in change) all.add(change.add);
+  else if (change !== undefined) all.delete(change.remove);
   const rank = (id: string): number => (id === leader ? 0 : isAlive(id) ? 1 : 2);
-  const members = all.toSorted((a, b) => rank(a) - rank(b));
-  const odd = voterCount(members.length);
+  const members = [...all].toSorted((a, b) => rank(a) - rank(b));
+  const alive = members.filter((id) => rank(id) < 2).length;
+  const odd = Math.max(0, Math.min(voterCount(members.length), 2 * alive - 1));
   return { voters: members.slice(0, odd), outgoing: [], learners: members.slice(odd) };
 }
 

@@ -1,5 +1,5 @@
 import type { Random } from '@ganglion/runtime/contract';
-import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
+import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
 
 /** What a `RaftNode` is made with. */
 export interface RaftNodeOptions {
@@ -72,7 +72,7 @@ const TICKS_MAX = 1_000_000;
 export function resolveRaftNodeOptions(options: RaftNodeOptions): ResolvedRaftNodeOptions {
   const known = ['id', 'random', ...Object.keys(raftNodeDefaults)];
   refuseUnknownKeys('RaftNode', options, known);
-  const resolved = { ...raftNodeDefaults, ...options };
+  const resolved = withDefaults(raftNodeDefaults, options);
   requireText('id', resolved.id, ID_LENGTH_MAX);
   requireInteger('electionTicks', resolved.electionTicks, { min: 2, max: TICKS_MAX });
   const { electionTicks } = resolved;

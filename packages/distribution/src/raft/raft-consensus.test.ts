@@ -119,6 +119,24 @@ describe('CLUSTER-C7: raft()', () => {
     expect(member('c').members().toSorted()).toEqual(['b', 'c']);
   });
 
+  it('ELECTORATE-1: members that never ran stop nothing, and vote when they do run', async () => {
+    const { members, group, member, pass, time } = await founded(['a']);
+    for (const add of ['b', 'c']) await pass(member('a').changeMembers({ add }));
+    expect(await pass(member('a').propose(bytes('1')))).toBe(1);
+    for (const id of ['b', 'c']) group.set(id, await members.start(id, { founders: [] }));
+    await time.run(2_000);
+    await members.stop('a');
+    expect(await pass(member('b').propose(bytes('2')))).toBe(2);
+  });
+
+  it('refuses the storage of another member', async () => {
+    const storage = memoryStorage();
+    const { members } = await founded(['a'], { storage });
+    await members.stop('a');
+    await expect(members.start('b')).rejects.toThrow('is that of the member a, not of b');
+    await members.start('a');
+  });
+
   it('commits what is proposed in one turn in order, in as many batches as it takes', async () => {
     const { member, pass } = await founded(THREE, { commandBytesMax: 16, retainedBytesMax: 1_024 });
     const commands = Array.from({ length: 20 }, (_, n) => 'x'.repeat(n % 17));

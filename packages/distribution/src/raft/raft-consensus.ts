@@ -15,6 +15,7 @@ import { attempt } from './attempt.js';
 import { Changes } from './changes.js';
 import { membersOf } from './configuration.js';
 import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js';
+import { Electorate } from './electorate.js';
 import { commandForm, encodeGroup, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
 import { decodeMessage, encodeMessage } from './group-message.js';
@@ -24,12 +25,11 @@ import { HeldLeases } from './held-leases.js';
 import { inParts } from './in-parts.js';
 import { LeaseWatch } from './lease-watch.js';
 import type { MemberDisk } from './member-disk.js';
-import { nextBoot, openDisk } from './member-disk.js';
-import { configurationAfter, satisfies } from './members.js';
+import { nextBoot } from './member-disk.js';
+import { satisfies } from './members.js';
 import { RaftDriver } from './raft-driver.js';
 import { RaftNode } from './raft-node.js';
-import type { RaftOptions, ResolvedRaftOptions } from './raft-options.js';
-import { resolveRaftOptions } from './raft-options.js';
+import type { ResolvedRaftOptions } from './raft-options.js';
 import { Reads } from './reads.js';
 import { Source } from './source.js';
 import type { Caller, Content } from './submissions.js';
@@ -42,7 +42,8 @@ const TELL_MS = 5;
 /** Of commands in one message to the leader. */
 const SUBMIT_BYTES_MAX = 1_048_576;
 
-class RaftConsensus implements Consensus {
+/** See the file's header; `raft()` makes one. */
+export class RaftConsensus implements Consensus {
   readonly name = 'raft';
   readonly #options: ResolvedRaftOptions;
   readonly #closeDisk: () => Promise<void>;
@@ -61,6 +62,7 @@ class RaftConsensus implements Consensus {
   readonly #reads: Reads;
   readonly #source: Source;
   readonly #changes = new Changes();
+  readonly #electorate: Electorate;
   readonly #held: HeldLeases;
   /** Of the last renewal; Infinity while one is under way. */
   #renewalMs = 0;
@@ -72,10 +74,7 @@ class RaftConsensus implements Consensus {
   #isAwaited = false;
   #stopped: DistributionError | undefined;
 
-  constructor(
-    options: ResolvedRaftOptions,
-    { store, boot, close }: MemberDisk,
-  ) {
+  constructor(options: ResolvedRaftOptions, { store, boot, close }: MemberDisk) {
     const { id, random, transport, clock, addressOf, trailingEntries, joinedEntry } = options;
     const { stored } = store;
     this.#options = options;
@@ -86,6 +85,7 @@ class RaftConsensus implements Consensus {
     this.#source = new Source({ random: random.fork('source'), contacts: options.contacts });
     this.#state = new GroupState(options.leaseWaitersMax + 1);
     this.#leaseWatch = new LeaseWatch(options.leaseMs);
+    this.#electorate = new Electorate(id, options.isAlive);
     this.#held = new HeldLeases(clock);
     this.#history = new History(options);
     this.#submissions = new Submissions(options);
@@ -181,6 +181,8 @@ class RaftConsensus implements Consensus {
     else for (const expiry of this.#leaseWatch.expired(this.#state.claimants(), nowMs)) {
       attempt(() => this.#node.propose(encode(commandForm, expiry)));
     }
+    this.#electorate.tick(role === 'leader');
+    if (role === 'leader') this.#reconfigure(this.#electorate.promotion(this.#configuration));
     for (const change of this.#changes.waiting) this.#requestChange(change);
     for (const read of this.#reads.tick(leader)) this.#ask(read);
     this.#work();
@@ -250,13 +252,13 @@ class RaftConsensus implements Consensus {
 
   #requestChange(change: MemberChange): void {
     const { role, leader } = this.#node.status;
-    if (role === 'leader') {
-      const { id, isAlive } = this.#options;
-      const { voters, learners } = configurationAfter(this.#configuration, change, id, isAlive);
-      // Whoever wants the last member to go waits for another one.
-      if (voters.length > 0) attempt(() => this.#node.reconfigure(voters, learners));
-      this.#work();
-    } else if (leader !== undefined) this.#send({ kind: 'change', to: leader, change });
+    if (role === 'leader') this.#reconfigure(this.#electorate.after(this.#configuration, change));
+    else if (leader !== undefined) this.#send({ kind: 'change', to: leader, change });
+  }
+
+  #reconfigure(next: Configuration | undefined): void {
+    if (next !== undefined) attempt(() => this.#node.reconfigure(next.voters, next.learners));
+    this.#work();
   }
 
   #receive(message: GroupMessage): void {
@@ -269,6 +271,7 @@ class RaftConsensus implements Consensus {
 
   #step(message: RaftMessage): void {
     this.#node.step(message);
+    this.#electorate.hear(message);
     if (message.kind !== 'fetched') return;
     const hasMore = message.committed > this.#node.status.committed;
     this.#source.answered(message.from, message.leader !== undefined, hasMore);
@@ -299,6 +302,7 @@ class RaftConsensus implements Consensus {
     this.#applied = entry.index;
     if (entry.kind === 'configuration') {
       this.#configuration = entry.configuration;
+      this.#electorate.changed();
       this.#changes.settle(this.#configuration);
     } else if (entry.kind === 'command') {
       const command = decode(commandForm, entry.data);
@@ -376,24 +380,4 @@ class RaftConsensus implements Consensus {
   #requireRunning(): void {
     if (this.#stopped !== undefined) throw this.#stopped;
   }
-}
-
-/**
- * Consensus of a group of members that each keep a log. Until links are authenticated, members
- * trust whoever reaches their address.
- * @throws DistributionError DISTRIBUTION_OPTION_INVALID, DISTRIBUTION_STORAGE_IN_USE,
- *   DISTRIBUTION_LOG_CORRUPT; RuntimeError
- */
-export async function raft(options: RaftOptions): Promise<Consensus> {
-  const resolved = resolveRaftOptions(options);
-  const disk = await openDisk(resolved);
-  let consensus: RaftConsensus | undefined;
-  try {
-    consensus = new RaftConsensus(resolved, disk);
-    await consensus.start();
-  } catch (error) {
-    await (consensus === undefined ? disk.close() : consensus.stop());
-    throw error;
-  }
-  return consensus;
 }

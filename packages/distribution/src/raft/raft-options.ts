@@ -1,6 +1,6 @@
 import type { Clock, Random, Storage, Timers, Transport } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
-import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
+import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
 import type { RaftWitness } from './contract.js';
 import { raftNodeDefaults } from './options.js';
 
@@ -53,6 +53,12 @@ export interface RaftOptions {
    * @default 16777216
    */
   readonly snapshotBytes?: number;
+  /**
+   * Awaited before a snapshot takes the place of the log on disk. A reader saves here what it has
+   * made of commands that a restart may not yield any more. If it rejects, the member stops.
+   * @default nothing is
+   */
+  readonly beforeSnapshot?: () => Promise<void>;
   /**
    * Entries that are kept before a snapshot. A member that is further behind gets the snapshot.
    * @default 1024
@@ -111,6 +117,7 @@ export const raftDefaults: Readonly<Required<Limits>> = Object.freeze({
   tickMs: 50,
   leaseMs: 10_000,
   snapshotBytes: 16 * 1_024 * 1_024,
+  beforeSnapshot: async () => undefined,
   trailingEntries: raftNodeDefaults.trailingEntries,
   retainedMax: 65_536,
   retainedBytesMax: 8 * 1_024 * 1_024,
@@ -136,7 +143,7 @@ const RETAINED_OVERHEAD_BYTES = 128;
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   refuseUnknownKeys('raft', options, [...PARTS, ...Object.keys(raftDefaults)]);
-  const resolved = { ...raftDefaults, ...options };
+  const resolved = withDefaults(raftDefaults, options);
   const { transport, tickMs, commandBytesMax } = resolved;
   requireText('id', resolved.id, 128);
   if (!Array.isArray(resolved.founders)) {

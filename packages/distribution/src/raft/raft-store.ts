@@ -46,6 +46,8 @@ export interface RaftStoreOptions {
   readonly name: string;
   /** Who founds the group; nobody where a node joins one. Again at each start. */
   readonly founders: readonly string[];
+  /** As in `RaftOptions`. */
+  readonly beforeSnapshot?: () => Promise<void>;
 }
 
 const HASH_BYTES = 32;
@@ -58,6 +60,7 @@ const AHEAD_BYTES_MAX = 16 * 1_048_576;
 export class RaftStore {
   readonly #storage: Storage;
   readonly #name: string;
+  readonly #beforeSnapshot: RaftStoreOptions['beforeSnapshot'];
   #log: Log;
   /** The log of the snapshot that is being written. */
   #nextLog: Log | undefined;
@@ -70,13 +73,14 @@ export class RaftStore {
   readonly #entries: Entry[];
 
   private constructor(
-    { storage, name }: RaftStoreOptions,
+    { storage, name, beforeSnapshot }: RaftStoreOptions,
     log: Log,
     generation: number,
     { hardState, snapshot, entries }: StoredState,
   ) {
     this.#storage = storage;
     this.#name = name;
+    this.#beforeSnapshot = beforeSnapshot;
     this.#log = log;
     this.#generation = generation;
     this.#hardState = hardState;
@@ -180,6 +184,7 @@ export class RaftStore {
     const log = await this.#storage.openLog(logName(this.#name, generation));
     this.#nextLog = log;
     await this.#write(log, { hardState: this.#hardState, entries: this.#entries });
+    await this.#beforeSnapshot?.();
     const writer = new ByteWriter(this.#snapshot.data.length);
     const file = encode(fileForm, { log: generation, snapshot: this.#snapshot }, writer);
     await this.#storage.replace(`${this.#name}/snapshot`, Buffer.concat([file, hashOf(file)]));

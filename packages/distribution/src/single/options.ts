@@ -1,6 +1,6 @@
 import type { Storage } from '@ganglion/runtime/contract';
 
-import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
+import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
 
 /** How `single()` is made. */
 export interface SingleOptions {
@@ -50,7 +50,7 @@ const KEYS = Object.freeze(['id', 'storage', ...Object.keys(singleDefaults)]);
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveSingleOptions(options: SingleOptions): ResolvedSingleOptions {
   refuseUnknownKeys('single', options, KEYS);
-  const resolved = { ...singleDefaults, ...options };
+  const resolved = withDefaults(singleDefaults, options);
   requireText('id', resolved.id, 128);
   requireInteger('retainedMax', resolved.retainedMax, { min: 1, max: 2 ** 24 });
   requireInteger('commandBytesMax', resolved.commandBytesMax, { min: 1, max: 2 ** 30 });

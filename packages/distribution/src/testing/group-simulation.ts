@@ -12,7 +12,7 @@ import type { Random } from '@ganglion/runtime/contract';
 import { SimulatedHost, SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
 import type { HostParts, VirtualTime } from '@ganglion/runtime/testing';
 import type { Consensus, Lease } from '../contract.js';
-import { raft } from '../raft/raft-consensus.js';
+import { raft } from '../raft/raft.js';
 import { StoreClients } from './store-clients.js';
 import { Trace } from './trace.js';
 

@@ -68,6 +68,11 @@ export class Arrivals {
 
   accept(connection: Connection): ConnectionHandler {
     const { attachments } = this.#options;
+    if (this.#isStopped) {
+      // What it acknowledged would neither arrive nor come back (LINK-2).
+      connection.close();
+      return { onFrame: () => undefined, onClose: () => undefined };
+    }
     let sender: Sender | undefined;
     /** An attachment is being written there. */
     let berth: Uint8Array | undefined;

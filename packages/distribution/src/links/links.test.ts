@@ -375,6 +375,22 @@ describe('CLUSTER-C8: links()', () => {
     expect(told).toEqual(['1', 'unknown b: 1', 'unknown b: 2']);
   });
 
+  it('LINK-2: acknowledge nothing while they stop', async () => {
+    const { network, told, start, pass } = linkScene();
+    const transport = memoryTransport({ network });
+    const lingering: Transport = {
+      ...watched(transport, { frames: 0 }),
+      listen: async (address, accept) =>
+        ({ ...await transport.listen(address, accept), close: async () => undefined }),
+    };
+    const a = await start('a');
+    await (await start('b', { transport: lingering })).stop();
+    a.send('b', bytes('1'));
+    await pass(500);
+    a.forget('b');
+    expect(told).toEqual(['notDelivered b: 1']);
+  });
+
   it('replace a connection that answers nothing any more', async () => {
     const { network, told, start, pass } = linkScene();
     await listenMutely(network, 'b', () => void told.push('closed'));

@@ -41,10 +41,12 @@ export class Lowering {
   /** @param depth containers around the value. */
   lower(value: unknown, depth: number): unknown {
     switch (typeof value) {
-      case 'string': return this.#text(value);
+      case 'string': return this.#text(value, depth);
       case 'number':
         this.#take(1);
-        return Object.is(value, -0) ? new Tagged(TAG.negativeZero, null) : value;
+        if (!Object.is(value, -0)) return value;
+        this.#enter(depth + 1);
+        return new Tagged(TAG.negativeZero, null);
       case 'object':
         if (value !== null) return this.#object(value, depth + 1);
         this.#take(1);
@@ -73,12 +75,13 @@ export class Lowering {
     throw new RuntimeError('RUNTIME_CODEC_LIMIT', message);
   }
 
-  #text(text: string): unknown {
+  #text(text: string, depth: number): unknown {
     this.#take(1 + text.length);
     if (!text.isWellFormed()) throw unsupported('a string with half of a surrogate pair');
     // The reader's TextDecoder would take a leading byte order mark off.
-    if (text.charCodeAt(0) === BYTE_ORDER_MARK) return new Tagged(TAG.text, ` ${text}`);
-    return text;
+    if (text.charCodeAt(0) !== BYTE_ORDER_MARK) return text;
+    this.#enter(depth + 1);
+    return new Tagged(TAG.text, ` ${text}`);
   }
 
   /** Beyond 64 bits the writer goes through strings, whose length must be bounded before. */

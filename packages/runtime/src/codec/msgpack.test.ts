@@ -189,6 +189,8 @@ describe('limits', () => {
     ['arrays', nested(3), nested(4)],
     ['objects', { a: { b: {} } }, { a: { b: { c: {} } } }],
     ['a Map counts two', new Map([[[], 1]]), new Map([[[[]], 1]])],
+    ['−0 counts one', [[-0]], [[[-0]]]],
+    ['a text with a byte order mark counts one', [['\ufeff']], [[['\ufeff']]]],
     ['a Set counts two', new Set([[]]), new Set([[[]]])],
   ])('RUNTIME_CODEC_LIMIT: depth, the same on both ends: %s', (_name, fits, tooDeep) => {
     expect(small.decode(small.encode(fits))).toStrictEqual(fits);

@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
+import { queryObjects } from 'node:v8';
 
 import { describe, expect, it } from 'vitest';
 
@@ -129,4 +131,16 @@ describe('frames on a stream', () => {
   ])('know whether %j ends inside a frame', (bytes, isInFrame) => {
     expect(found([Uint8Array.from(bytes)]).isInFrame).toBe(isInFrame);
   });
+});
+
+it('a writer that is never empty lets go of what it has given', async () => {
+  class Frame extends Uint8Array {}
+  const writer = new FrameWriter();
+  for (let n = 0; n < 200; n += 1) {
+    writer.add(new Frame(10_000));
+    while (writer.bytes > 20_000) writer.take();
+  }
+  await setImmediate();
+  expect(queryObjects(Frame, { format: 'count' })).toBeLessThan(10);
+  expect(writer.bytes).toBeGreaterThan(0);
 });

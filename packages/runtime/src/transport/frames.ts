@@ -69,8 +69,9 @@ export class FrameWriter {
     if (piece === undefined) return new Uint8Array();
     this.#given += 1;
     this.#bytes -= piece.length;
-    if (this.#given === this.#pieces.length) {
-      this.#pieces = [];
+    // Not only when all are given: a sender may stay ahead of its peer for ever.
+    if (2 * this.#given >= this.#pieces.length) {
+      this.#pieces = this.#pieces.slice(this.#given);
       this.#given = 0;
     }
     return piece;

@@ -79,6 +79,7 @@ export function takeOver(accepted: Socket, { onread }: Intake): Socket {
   const inner = accepted as unknown as Record<typeof HANDLE, unknown>; // Node's types have it not
   const socket = new Socket({ handle: inner[HANDLE], onread } as SocketConstructorOpts);
   inner[HANDLE] = null;
+  socket.on('error', () => undefined); // `close` follows
   socket.once('close', () => accepted.destroy());
   accepted.once('close', () => socket.destroy());
   return socket;

@@ -51,7 +51,7 @@ export interface SocketTransportOptions extends TransportLimits {
   readonly connectTimeoutMs?: number;
   /**
    * Time for a peer to answer a close, or to take more of what was sent before, after which the
-   * socket is destroyed.
+   * socket is destroyed. `ws` cannot see a peer take more: there it is the time for all of it.
    * @default 5000
    */
   readonly closeTimeoutMs?: number;

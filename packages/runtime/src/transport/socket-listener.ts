@@ -30,6 +30,9 @@ interface HalfOpen {
   reason: keyof Refusals | undefined;
 }
 
+/** Without probes, a peer that has lost its power would keep its place among the open ones. */
+const SOCKET = Object.freeze({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 });
+
 function nameOf({ remoteAddress, remotePort }: Socket): string | undefined {
   return remoteAddress === undefined ? undefined : `${remoteAddress}:${remotePort ?? 0}`;
 }
@@ -51,13 +54,13 @@ export class SocketListener implements Listener {
     this.#options = options;
     const { security } = options;
     if (security === undefined) {
-      this.#server = createServer({ noDelay: true }, (socket) => {
+      this.#server = createServer(SOCKET, (socket) => {
         this.#begin(socket, 'unfinished');
         arrive(socket);
       });
       return;
     }
-    const server = createSecuredServer({ ...security.listening(), noDelay: true });
+    const server = createSecuredServer({ ...security.listening(), ...SOCKET });
     server.on('connection', (socket: Socket) => this.#begin(socket, undefined));
     server.on('tlsClientError', (error, socket) => {
       this.refusals[handshakeRefusal(error, socket)] += 1;

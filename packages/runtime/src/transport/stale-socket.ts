@@ -17,5 +17,6 @@ function isRefused(path: string): Promise<boolean> {
 /** Removes the socket at the path if nobody listens on it; what is no socket stays. */
 export async function removeStaleSocket(path: string): Promise<void> {
   const found = await lstat(path).catch(() => undefined);
-  if (found?.isSocket() === true && await isRefused(path)) await unlink(path);
+  if (found?.isSocket() !== true || !await isRefused(path)) return;
+  await unlink(path).catch(() => undefined); // if it stays, listening says so
 }

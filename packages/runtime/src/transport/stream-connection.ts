@@ -70,6 +70,7 @@ export class StreamConnection implements Connection {
     this.#socket.on('end', () => {
       const where = reader.isInFrame ? 'it ended inside a frame' : 'it ended without a close';
       this.#ending ??= { cause: connectionLost(this.remote, where) };
+      if (this.#timer === undefined) this.#expire(this.bufferedBytes);
     });
     this.#intake.attach(reader);
     this.#socket.resume();

@@ -97,6 +97,23 @@ describe('tcpTransport against peers that misbehave', () => {
     });
   });
 
+  it('outlives a peer that resets the connection before it has greeted', async () => {
+    const { listener } = await tcpListening();
+    const { socket } = stranger(listener.address);
+    await new Promise((resolve) => socket.write('gang', resolve));
+    await tcpTransport().connect(listener.address, observer()).then((other) => other.close());
+    socket.resetAndDestroy();
+    await expect.poll(() => listener.refusals?.unfinished).toBe(1);
+  });
+
+  it('RUNTIME_CONNECTION_LOST: a peer that ends its half, and reads nothing', async () => {
+    const address = await strangerAddress((socket) => socket.pause().end(GREETING));
+    const client = observer();
+    const connection = await tcpTransport({ closeTimeoutMs: 20 }).connect(address, client);
+    connection.send(new Uint8Array(15 * 2 ** 20));
+    await expect(client.closed).resolves.toMatchObject({ code: 'RUNTIME_CONNECTION_LOST' });
+  });
+
   it('TRANSPORT-3: a client is told of a listener that closes at once', async () => {
     const listener = await tcpTransport().listen('tcp://127.0.0.1:0', (connection) => {
       connection.close();

@@ -25,6 +25,11 @@ async function strangerAddress(onSocket: (socket: Socket) => void): Promise<stri
 }
 
 describe('wsTransport against peers that misbehave', () => {
+  it('RUNTIME_TRANSPORT_ADDRESS: a host that no URL can have', async () => {
+    await expect(wsTransport().connect('ws://127.0.0.256:7420', observer()))
+      .rejects.toMatchObject({ code: 'RUNTIME_TRANSPORT_ADDRESS' });
+  });
+
   it('refuses a web page', async () => {
     const { listener } = await wsListening();
     const page = new WebSocket(listener.address, { origin: 'https://example.org' });

@@ -108,7 +108,9 @@ class WsTransport implements Transport {
   }
 
   #parse(address: string): Place {
-    return parseHostPort(address, this.#options.security === undefined ? 'ws' : 'wss');
+    const place = parseHostPort(address, this.#options.security === undefined ? 'ws' : 'wss');
+    if (URL.canParse(address)) return place;
+    throw new RuntimeError('RUNTIME_TRANSPORT_ADDRESS', `${address} names no host`);
   }
 
   /** Of both ends; `closeTimeout` is known to ws and not to its types. */

@@ -189,9 +189,9 @@ export function createAllocatorScope(allocator: Allocator): AllocatorScope {
   const blocks = new Map<number, Block>();
   let allocatedBytes = 0;
   const remove = (block: Block): void => {
-    allocator.free(block);
     blocks.delete(block.offset);
     allocatedBytes -= takenBytes(block.sizeBytes);
+    allocator.free(block);
   };
   const check = (block: Block): void => {
     allocator.check(block);

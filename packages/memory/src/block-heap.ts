@@ -35,7 +35,7 @@ import {
   SEGMENT_GRANULES, STATE_MASK,
 } from './block-heap-thread.js';
 import type { BlockHeapThread, HeapMemory } from './block-heap-thread.js';
-import { MemoryError } from './errors.js';
+import { MemoryError, requireWords } from './errors.js';
 import { createReturnStacks } from './return-stack.js';
 
 /** Most segments of one heap: 4 GiB. */
@@ -107,6 +107,10 @@ export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): Blo
       `a block heap of ${segments} segments, the limit is ${BLOCK_SEGMENTS_MAX}`);
   }
   const memory = memoryOf(words, layout);
+  const end = Math.max(
+    layout.control + blockHeapWords(segments, threads),
+    layout.data + (segments * BLOCK_BYTES_MAX) / 4,
+  );
   const state = (block: number): number => memory.table + 2 * (block - 1);
   const isLive = (block: number, generation: number): boolean =>
     block > 0 && block <= segments * SEGMENT_GRANULES
@@ -119,6 +123,7 @@ export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): Blo
         throw new MemoryError('MEMORY_LIMIT',
           `thread index ${index} of a block heap, the limit is ${threads - 1}`);
       }
+      requireWords('a block heap', words, end);
       return createBlockHeapThread(memory, index);
     },
     generation: (block: number): number => Atomics.load(words, state(block)),

@@ -16,7 +16,7 @@
  */
 import assert from 'node:assert/strict';
 import type { Field, Struct } from '@ganglion/runtime/layout';
-import { MemoryError } from './errors.js';
+import { MemoryError, requireWords } from './errors.js';
 import { readStruct, writeStruct } from './struct-access.js';
 import type { ElementOf } from './struct-access.js';
 
@@ -84,10 +84,7 @@ export function createBoundedArray<F extends Record<string, Field>>(
       + `the word a multiple of ${LINE_WORDS}`);
   }
   const end = word + boundedArrayWords(struct, capacity);
-  if (end > words.length) {
-    throw new MemoryError('MEMORY_LIMIT',
-      `a bounded array of ${capacity} elements ends at word ${end}, the limit is ${words.length}`);
-  }
+  requireWords(`a bounded array of ${capacity} elements`, words, end);
   return Object.freeze(new Elements(words, layout));
 }
 
@@ -116,7 +113,7 @@ class Elements<F extends Record<string, Field>> implements BoundedArray<F> {
     // A plain load: an owner knows its length, and who got an index from another thread has the
     // order of that hand-over.
     const length = this.#words[this.#line + LENGTH];
-    if (!(index >= 0 && index < length)) assert.fail(`element ${index} of ${length}`);
+    if (index >>> 0 !== index || index >= length) assert.fail(`element ${index} of ${length}`);
     return this.#first + index * this.#stride;
   }
 

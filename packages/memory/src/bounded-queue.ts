@@ -5,7 +5,7 @@
  * end, exchange-queue.ts for more. Does not own the words, whose zeros are an empty queue.
  */
 import type { BoundedQueue, QueueConsumer, QueueProducer } from './contract.js';
-import { MemoryError } from './errors.js';
+import { MemoryError, requireWords } from './errors.js';
 import {
   countExchange, exchangeQueueWords, openExchangeConsumer, openExchangeProducer,
 } from './exchange-queue.js';
@@ -103,11 +103,12 @@ export function boundedQueueWords(options: BoundedQueueOptions): number {
 /**
  * A queue over words; every thread opens it with the same options. An `mpmc` queue gives records in
  * the order of their commits to whichever consumer looks.
- * @throws MemoryError as `resolveBoundedQueueOptions`.
+ * @throws MemoryError as `resolveBoundedQueueOptions`; MEMORY_LIMIT if the words are too few.
  */
 export function createBoundedQueue(words: Int32Array, options: BoundedQueueOptions): BoundedQueue {
   const layout = resolveBoundedQueueOptions(options);
   const { word, kind, capacity, recordWords, producers, consumers } = layout;
+  requireWords(`a bounded queue of ${capacity} records`, words, word + boundedQueueWords(layout));
   const single = kind === 'spsc';
   return Object.freeze({
     capacity, recordWords, producers, consumers,
@@ -119,7 +120,7 @@ export function createBoundedQueue(words: Int32Array, options: BoundedQueueOptio
       checkIndex('consumer', index, consumers);
       return single ? openSpscConsumer(words, layout) : openExchangeConsumer(words, layout, index);
     },
-    count: (): number => (single ? countSpsc(words, word) : countExchange(words, word)),
+    count: (): number => (single ? countSpsc(words, word) : countExchange(words, layout)),
   });
 }
 

@@ -29,7 +29,7 @@
 import type { BlockHeap } from './block-heap.js';
 import { COUNT_STEP } from './block-heap-thread.js';
 import type { BlockHeapThread } from './block-heap-thread.js';
-import { MemoryError } from './errors.js';
+import { MemoryError, requireWords } from './errors.js';
 import { LeaseTable, LEASES_MAX, leaseTableWords } from './lease-table.js';
 import type { Lease } from './lease-table.js';
 
@@ -58,6 +58,7 @@ export interface BufferHandle {
 
 /** Where the owner words and leases of a heap's buffers lie. */
 export interface BuffersLayout {
+  /** For buffers alone: a block without an owner is taken for one that was left over. */
   readonly heap: BlockHeap;
   readonly threads: number;
   /** Leases at once, from 1 to LEASES_MAX. */
@@ -115,6 +116,7 @@ export function createBuffers(words: Int32Array, layout: BuffersLayout): Buffers
         throw new MemoryError('MEMORY_LIMIT',
           `thread index ${index} of buffers, the limit is ${threads - 1}`);
       }
+      requireWords('a table of buffers', words, control + bufferWords(heap, threads, leases));
       const line = control + index * LINE_WORDS;
       return new BufferEnd({ words, heap, heapEnd, leases: table, line, owners, index });
     },
@@ -216,9 +218,11 @@ class BufferEnd implements BufferThread {
 
   freeAll(owner: number): number {
     let count = 0;
-    this.#memory.heap.eachLive(undefined, (block, generation) => {
+    const { heap } = this.#memory;
+    heap.eachLive(undefined, (block) => {
       if (Atomics.load(this.#words, this.#ownerWord(block)) !== owner) return;
-      this.free({ block, generation });
+      // After the owner: it may only just have come to that one.
+      this.free({ block, generation: heap.generation(block) });
       count += 1;
     });
     return count;
@@ -238,6 +242,8 @@ class BufferEnd implements BufferThread {
     this.#check(handle);
     const at = this.#ownerWord(block);
     const source = Atomics.load(words, at);
+    // Or it would mark a buffer that has just gone to `source`, whose calls would fail meanwhile.
+    this.#check(handle);
     words[line + GENERATION] = generation;
     words[line + SOURCE] = source;
     words[line + TARGET] = target;

@@ -61,7 +61,7 @@ export function createCacheAlignedArray<F extends Record<string, Field>>(
   }
   const view = new DataView(buffer);
   const start = (index: number): number => {
-    assert.ok(index >= 0 && index < length, 'an element is inside its array');
+    assert.ok(index >>> 0 === index && index < length, 'an element is inside its array');
     return offset + index * strideBytes;
   };
   return Object.freeze({

@@ -25,3 +25,10 @@ export class MemoryError extends Error {
     return typeof value === 'object' && value !== null && BRAND in value;
   }
 }
+
+/** @throws MemoryError MEMORY_LIMIT if a structure ends beyond its words */
+export function requireWords(what: string, words: Int32Array, end: number): void {
+  if (end <= words.length) return;
+  const message = `${what} ends at word ${end}, the limit is ${words.length}`;
+  throw new MemoryError('MEMORY_LIMIT', message);
+}

@@ -121,9 +121,25 @@ export function openExchangeConsumer(
   return new ExchangeConsumer(memoryOf(words, layout), layout.producers + index);
 }
 
-/** Records between the hints. */
-export function countExchange(words: Int32Array, word: number): number {
-  return Math.max(0, (Atomics.load(words, word + TAIL) - Atomics.load(words, word + HEAD)) | 0);
+/** Records between the two ends, which are found from their hints (EXCHANGE-QUEUE-2). */
+export function countExchange(words: Int32Array, layout: ExchangeQueueLayout): number {
+  const memory = memoryOf(words, layout);
+  const { capacity, cells, recordBits } = memory;
+  /** The first position from a hint whose cell is empty, or still full from `behind` before. */
+  const endFrom = (hint: number, behind: number): number => {
+    for (let at = Atomics.load(words, hint); ; at = (at + 1) | 0) {
+      const state = Atomics.load(words, cells + (at & (capacity - 1))) & -(2 ** recordBits);
+      if (state === emptyAt(memory, at) || state === (FULL | emptyAt(memory, at - behind)))
+        return at;
+    }
+  };
+  const head = endFrom(memory.head, 0);
+  return Math.min(capacity, (endFrom(memory.tail, capacity) - head) | 0);
+}
+
+/** The state that a cell has at a position before it is filled. */
+function emptyAt({ positionBits, recordBits }: ExchangeMemory, position: number): number {
+  return ((position >>> positionBits) << recordBits) & ~FULL;
 }
 
 /** The record of an end, and its exchange for another. Producers' ends come before consumers'. */
@@ -162,10 +178,8 @@ class Hand {
     return this.memory.records + this.record * this.memory.recordWords;
   }
 
-  /** The state that a cell has at a position before it is filled. */
   emptyAt(position: number): number {
-    const { positionBits, recordBits } = this.memory;
-    return ((position >>> positionBits) << recordBits) & ~FULL;
+    return emptyAt(this.memory, position);
   }
 
   stateOf(cell: number): number {

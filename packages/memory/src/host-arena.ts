@@ -77,6 +77,8 @@ export function createHostArena(options: HostArenaOptions): HostArena {
 export function attachHostArena(arena: HostArena): HostArena {
   const { id, sizeBytes, memory } = arena;
   checkId(id);
+  if (typeof memory !== 'object' || memory === null)
+    throw new MemoryError('MEMORY_OPTION_INVALID', `arena ${id} has come without its memory`);
   if (!(memory.buffer instanceof SharedArrayBuffer) || memory.buffer.byteLength !== sizeBytes) {
     throw new MemoryError('MEMORY_OPTION_INVALID',
       `arena ${id} says ${sizeBytes} bytes, its memory has ${memory.buffer.byteLength}`);

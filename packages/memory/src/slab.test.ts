@@ -75,9 +75,10 @@ describe('a slab', () => {
     words[slotPoolWords(2) + block] = 2 ** 31 - 2;
     end.free(block, 2 ** 31 - 2);
     expect([end.allocate(1), end.allocate(1)]).toEqual([2, 0]);
-    end.openAdoption();
+    const successor = slab.thread(0);
+    successor.openAdoption();
     const found: number[] = [];
-    end.adopt(0, (one) => found.push(one));
+    successor.adopt(0, (one) => found.push(one));
     expect(found).toEqual([2]);
   });
 

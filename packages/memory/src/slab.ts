@@ -16,12 +16,13 @@
  * SLAB-3: a handle of an earlier generation is never live again: a block that was freed 2^31 − 1
  * times is not handed out any more.
  * SLAB-4: a thread that ends anywhere stops nobody, and an adoption finds every block that it held:
- * free ones, live ones, and one that it was freeing.
+ * free ones, live ones, and one that it was freeing. So who passes a block on calls `transfer`
+ * first: one that a thread frees for another may be lost, or adopted as well, if either dies.
  *
  * Threads: one `SlabThread` for each thread index, used by that thread only; `Slab` by all.
  */
-import { MemoryError } from './errors.js';
-import { createSlotPool, slotPoolWords } from './slot-pool.js';
+import { MemoryError, requireWords } from './errors.js';
+import { createSlotPool, requireThread, slotPoolWords } from './slot-pool.js';
 import type { SlotPool, SlotPoolThread } from './slot-pool.js';
 
 /** Most size classes of one slab. */
@@ -85,7 +86,10 @@ export interface Slab {
   word(block: number): number;
   /** The thread that holds a block, or −1. */
   holder(block: number): number;
-  /** Records that a block, which the caller holds, is now held by another thread. */
+  /**
+   * Records that a block, which the caller holds, is now held by another thread.
+   * @throws MemoryError MEMORY_STALE_HANDLE for one that is free, MEMORY_LIMIT for no thread
+   */
   transfer(block: number, thread: number): void;
   /** The error for an allocation that returned 0: MEMORY_LIMIT or MEMORY_EXHAUSTED. */
   refusal(sizeBytes: number): MemoryError;
@@ -151,6 +155,7 @@ export function createSlab(words: Int32Array, layout: SlabLayout): Slab {
     data += strideWords * count;
     return { sizeBytes, count, pool, generations, slots, strideWords };
   });
+  requireWords('a slab', words, Math.max(control, data));
   return Object.freeze(new Shelves(words, shelves));
 }
 
@@ -191,7 +196,11 @@ class Shelves implements Slab {
   }
 
   transfer(block: number, thread: number): void {
-    this.shelf(block).pool.transfer(block & SLOT_MASK, thread);
+    const { pool } = this.shelf(block);
+    requireThread(thread);
+    if (!pool.isTaken(block & SLOT_MASK))
+      throw new MemoryError('MEMORY_STALE_HANDLE', `block ${block} is free, so nobody holds it`);
+    pool.transfer(block & SLOT_MASK, thread);
   }
 
   refusal(sizeBytes: number): MemoryError {
@@ -205,7 +214,9 @@ class Shelves implements Slab {
   }
 
   private shelf(block: number): Shelf {
-    return this.shelves[block >>> SLOT_BITS];
+    const shelf: Shelf | undefined = this.shelves[block >>> SLOT_BITS];
+    if (shelf !== undefined) return shelf;
+    throw new MemoryError('MEMORY_STALE_HANDLE', `${block} is no block of this slab`);
   }
 }
 
@@ -232,7 +243,7 @@ class SlabEnd implements SlabThread {
   allocate(sizeBytes: number): number {
     const shelves = this.shelves;
     for (let level = 0; level < shelves.length; level++) {
-      if (sizeBytes > shelves[level].sizeBytes) continue;
+      if (!(sizeBytes <= shelves[level].sizeBytes)) continue;
       const slot = this.ends[level].take();
       return slot === 0 ? 0 : (level << SLOT_BITS) | slot;
     }

@@ -97,6 +97,8 @@ export interface SlotPoolThread {
   /**
    * Frees the dead thread's free slots, and passes each slot that it had taken to `inHand`, which
    * gives it back or keeps it: it is then held by this thread. Returns the number of both.
+   * @throws AssertionError in a successor that has taken or given a slot: it is not told from the
+   *   dead one's
    */
   adopt(dead: number, inHand: (slot: number) => void): number;
 }
@@ -172,10 +174,7 @@ export function createSlotPool(words: Int32Array, layout: SlotPoolLayout): SlotP
   return Object.freeze({
     count,
     thread(index: number, list: Int32Array = new Int32Array(new ArrayBuffer(4))): SlotPoolThread {
-      if (!Number.isSafeInteger(index) || index < 0 || index >= SLOT_THREADS_MAX) {
-        throw new MemoryError('MEMORY_LIMIT',
-          `thread index ${index} of a slot pool, the limit is ${SLOT_THREADS_MAX - 1}`);
-      }
+      requireThread(index);
       return new ThreadEnd(shared, index, list);
     },
     transfer(slot: number, thread: number): void {
@@ -197,6 +196,13 @@ export function createSlotPool(words: Int32Array, layout: SlotPoolLayout): SlotP
   });
 }
 
+/** @throws MemoryError MEMORY_LIMIT for what is no thread's index */
+export function requireThread(index: number): void {
+  if (Number.isSafeInteger(index) && index >= 0 && index < SLOT_THREADS_MAX) return;
+  throw new MemoryError('MEMORY_LIMIT',
+    `thread index ${index} of a slot pool, the limit is ${SLOT_THREADS_MAX - 1}`);
+}
+
 /** A class, because its fields are read twice as fast as the variables of a closure (Node 20). */
 class ThreadEnd implements SlotPoolThread {
   private readonly words: Int32Array;
@@ -213,6 +219,7 @@ class ThreadEnd implements SlotPoolThread {
   /** Full chunks kept back, so that a thread at the edge does not exchange at every operation. */
   private readonly kept: number[] = [];
   private usedAtOpen: number;
+  private hasRefilled = false;
 
   constructor(memory: PoolMemory, index: number, list: Int32Array) {
     this.list = list;
@@ -279,6 +286,8 @@ class ThreadEnd implements SlotPoolThread {
 
   adopt(dead: number, inHand: (slot: number) => void): number {
     const words = this.words;
+    const isUnused = !this.hasRefilled && this.list[0] === 0;
+    assert(isUnused || dead + 1 !== this.free, 'a successor adopts before it takes or gives');
     const present = queuedMark(this.memory);
     let found = 0;
     for (let slot = 1; slot <= this.usedAtOpen; slot++) {
@@ -319,6 +328,7 @@ class ThreadEnd implements SlotPoolThread {
   private refill(): number {
     const kept = this.kept.pop();
     if (kept !== undefined) return kept;
+    this.hasRefilled = true;
     this.passed();
     const chunk = takeChunk(this.memory, this.free);
     const list = chunk === 0 ? useNewSlots(this.memory, this.free) : chunk;

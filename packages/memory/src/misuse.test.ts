@@ -1,0 +1,69 @@
+/** Calls that would harm memory which is not theirs: each is refused, and changes nothing. */
+import { struct } from '@ganglion/runtime/layout';
+import { expect, test } from 'vitest';
+import { createBlockHeap } from './block-heap.js';
+import { createBoundedArray } from './bounded-array.js';
+import { createBoundedQueue } from './bounded-queue.js';
+import { createCacheAlignedArray } from './cache-aligned-array.js';
+import { createSlab, slabWords } from './slab.js';
+
+const classes = [{ sizeBytes: 64, count: 4 }];
+const SLAB = { classes, control: 0, data: slabWords(classes).control };
+const Pair = struct(8, { a: 'i32', b: 'i32' });
+const wordsOf = (count: number): Int32Array => new Int32Array(new SharedArrayBuffer(4 * count));
+const coded = (code: string): object => expect.objectContaining({ code });
+
+test.each<readonly [string, (words: Int32Array) => unknown]>([
+  ['a bounded queue of 256 records', (words) => createBoundedQueue(words, {})],
+  ['a slab', (words) => createSlab(words, SLAB)],
+  ['a block heap', (words) =>
+    createBlockHeap(words, { segments: 1, threads: 1, control: 0, data: 0 }).thread(0)],
+])('%s is refused where it does not fit', (what, make) => {
+  expect(() => make(wordsOf(64)))
+    .toThrow(new RegExp(`^${what} ends at word \\d+, the limit is 64`));
+});
+
+test('an index between two elements is none', () => {
+  const array = createBoundedArray(wordsOf(64), { struct: Pair, capacity: 2, word: 0 });
+  for (const a of [1, 2]) array.append({ a, b: a });
+  expect(() => array.set(0.5, { a: 7, b: 8 })).toThrow('element 0.5 of 2');
+  const buffer = new SharedArrayBuffer(128);
+  const lines = createCacheAlignedArray({ struct: Pair, length: 2, buffer, offset: 0 });
+  expect(() => lines.set(0.5, { a: 7 })).toThrow('an element is inside its array');
+});
+
+test('a slab transfers no free block, to no thread that is none, and has no block of NaN', () => {
+  const slab = createSlab(wordsOf(SLAB.data + 64), SLAB);
+  const end = slab.thread(0);
+  const block = end.allocate(1);
+  expect(() => slab.transfer(block, -1)).toThrow(coded('MEMORY_LIMIT'));
+  end.free(block, 0);
+  expect(() => slab.transfer(block, 1)).toThrow(coded('MEMORY_STALE_HANDLE'));
+  expect(() => slab.word(2 ** 24 + 1)).toThrow(coded('MEMORY_STALE_HANDLE'));
+  expect(end.allocate(NaN)).toBe(0);
+});
+
+test('SLOT-POOL-5: a successor that has allocated does not adopt', () => {
+  const successor = createSlab(wordsOf(SLAB.data + 64), SLAB).thread(0);
+  successor.allocate(1);
+  successor.openAdoption();
+  successor.recirculate();
+  expect(() => successor.adopt(0, () => undefined)).toThrow('a successor adopts before it takes');
+});
+
+test('EXCHANGE-QUEUE-2: the count does not depend on hints that were written late', () => {
+  const words = wordsOf(1_024);
+  const queue = createBoundedQueue(words, { kind: 'mpmc', capacity: 4, recordWords: 1 });
+  const [producer, consumer] = [queue.producer(0), queue.consumer(0)];
+  const counts = Array.from({ length: 10 }, (_, round) => {
+    for (let n = 0; n < round % 5; n += 1) producer.commit();
+    words.fill(0, 0, 32);
+    const count = queue.count();
+    for (let n = 0; n < count; n += 1) {
+      consumer.peek();
+      consumer.release();
+    }
+    return count;
+  });
+  expect(counts).toEqual([0, 1, 2, 3, 4, 0, 1, 2, 3, 4]);
+});

@@ -95,7 +95,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const disk = await NodeDisk.open(options);
   let node: ClusterNode | undefined;
   // The folder is another's only after the last write.
-  ends.add(() => Promise.resolve(node?.saved()).then(() => disk.close()));
+  ends.add(() => Promise.allSettled([node?.saved()]).then(() => disk.close()));
   if (options.consensus === undefined) await requireRaftLog(storage);
   const { transport, cluster, bootstrap } = options;
   const clusterId = (): string | undefined => disk.record.clusterId || undefined;

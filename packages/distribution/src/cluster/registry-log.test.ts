@@ -79,6 +79,7 @@ describe('REGISTRY-LOG-2', () => {
     expect([ids(log), log.isBehind]).toEqual(['abcde', false]);
     fail(new Error('no room'));
     await expect(following).rejects.toThrow('no room');
+    await expect(log.saved()).rejects.toThrow('no room');
     await consensus.stop();
   });
 });

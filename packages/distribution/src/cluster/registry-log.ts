@@ -78,6 +78,7 @@ export class RegistryLog {
   #saved: Promise<void> = Promise.resolve();
   #isSaveDue = false;
   #isForgotten = false;
+  #failure: unknown;
   #failed: (error: unknown) => void = () => undefined;
 
   /** @param changed told of each change, in the order of the log */
@@ -147,9 +148,10 @@ export class RegistryLog {
     });
   }
 
-  /** Resolves when the copy on disk has what is due. */
-  saved(): Promise<void> {
-    return this.#saved;
+  /** Resolves when the copy on disk has what is due. @throws what the disk has thrown */
+  async saved(): Promise<void> {
+    await this.#saved;
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   async #read(consensus: Consensus): Promise<void> {
@@ -195,7 +197,7 @@ export class RegistryLog {
     this.#saved = this.#saved.then(() => {
       this.#isSaveDue = false;
       return this.#storage.replace(FILE, codec.encode(this.snapshot));
-    }).catch((error: unknown) => this.#failed(error));
+    }).catch((error: unknown) => this.#failed((this.#failure = error)));
   }
 
   #reach(index: number): void {

@@ -30,7 +30,8 @@ export function untagged(name: string, command: Uint8Array): Uint8Array | undefi
 
 class Topic extends ConsensusFacade {
   readonly #topic: string;
-  readonly #leases = new Set<Lease>();
+  /** The last of each name, until it is released. */
+  readonly #leases = new Map<string, Lease>();
 
   constructor(consensus: Consensus, name: string) {
     super(consensus);
@@ -52,20 +53,22 @@ class Topic extends ConsensusFacade {
   /** Each topic has lease names of its own. */
   override async lease(name: string): Promise<Lease> {
     const lease = await super.lease(`${this.#topic}:${name}`);
-    for (const earlier of this.#leases) if (!earlier.isHeld()) this.#leases.delete(earlier);
-    this.#leases.add(lease);
+    this.#leases.set(name, lease);
     return {
       name,
       epoch: lease.epoch,
       isHeld: () => lease.isHeld(),
       validForMs: () => lease.validForMs(),
-      release: () => lease.release(),
+      release: () => {
+        if (this.#leases.get(name) === lease) this.#leases.delete(name);
+        return lease.release();
+      },
     };
   }
 
   /** The shared consensus would renew its leases for ever. Without a quorum they end with that. */
   override async stop(): Promise<void> {
-    for (const lease of this.#leases) lease.release().catch(() => undefined);
+    for (const lease of this.#leases.values()) lease.release().catch(() => undefined);
     this.#leases.clear();
     await super.stop();
   }

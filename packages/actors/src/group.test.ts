@@ -139,3 +139,8 @@ test('GROUP-3: no round follows one that has failed; none and doubles are refuse
   const doubled = group([...all.members, system.on(1, all.members[2])]);
   await expect(doubled.treeReduce(Promise.resolve)).rejects.toThrow('each of them once');
 });
+
+test('a broadcast refuses what it would not wait for', () => {
+  const { all } = counters(2);
+  expect(() => all.broadcast((member) => member.ask.get())).toThrow('goes with gather');
+});

@@ -33,7 +33,10 @@ export interface ActorGroup<P> {
   readonly members: readonly ActorRef<P>[];
   /** The members of ranks from `start` to before `end`, as of an array. */
   slice(start: number, end?: number): ActorGroup<P>;
-  /** Sends to every member. Answers for those that refused, so that one keeps nobody from it. */
+  /**
+   * Sends to every member. Answers for those that refused, so that one keeps nobody from it.
+   * @throws ActorsError ACTORS_OPTION_INVALID when `send` gives a promise
+   */
   broadcast(send: (member: ActorRef<P>, rank: number) => void): readonly BroadcastFailure[];
   /**
    * Asks every member; results are by rank. Rejects with the failure of the lowest rank, when no
@@ -91,12 +94,17 @@ function broadcast<P>(
 ): readonly BroadcastFailure[] {
   const failures: BroadcastFailure[] = [];
   for (const [rank, member] of members.entries()) {
+    let result: unknown;
     try {
-      send(member, rank);
+      result = send(member, rank);
     } catch (error) {
       if (!(error instanceof ActorsError)) throw error;
       failures.push({ rank, error });
     }
+    if (!(result instanceof Promise)) continue;
+    result.catch(() => undefined);
+    const text = 'broadcast waits for nothing; what gives a promise goes with gather';
+    throw new ActorsError('ACTORS_OPTION_INVALID', text);
   }
   return failures;
 }

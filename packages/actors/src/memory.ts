@@ -249,7 +249,8 @@ export class ThreadHeap {
     const block = this.tryAllocate(sizeBytes);
     if (block !== 0) return block;
     const cause = this.blocks.refusal(sizeBytes);
-    throw new ActorsError('ACTORS_HEAP_EXHAUSTED', `${cause.message} (option heapMiB)`, { cause });
+    const remedy = cause.code === 'MEMORY_LIMIT' ? '' : ' (option heapMiB)';
+    throw new ActorsError('ACTORS_HEAP_EXHAUSTED', `${cause.message}${remedy}`, { cause });
   }
 
   /** The same, of one that may be shared, filled with zeros or with so many bytes. */

@@ -19,6 +19,8 @@ const SHOWN_MAX = 80;
 
 /** @throws ActorsError ACTORS_NAME_INVALID */
 export function nameKey(name: string): NameKey {
+  if (typeof name !== 'string')
+    throw new ActorsError('ACTORS_NAME_INVALID', `the name is ${String(name)}; it must be a text`);
   const padded = new Uint8Array(NAME_BYTES_MAX);
   const { read, written } = new TextEncoder().encodeInto(name, padded);
   if (name === '' || read < name.length) {

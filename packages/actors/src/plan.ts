@@ -7,7 +7,7 @@ import { ActorsError } from './errors.js';
 import type { PlannedActor, PlannedChild, SupervisorPlan } from './protocol.js';
 import { imageOf } from './spawn.js';
 import type { ActorThread } from './thread.js';
-import { placementOf } from './worker-threads.js';
+import { isForOtherNode, placementOf } from './worker-threads.js';
 import type { Placement } from './worker-threads.js';
 
 /** @param takeWorker the worker of a child that names none */
@@ -58,8 +58,8 @@ export function planActor(
 
 /** @throws ActorsError ACTORS_NOT_SUPPORTED for a child on another node */
 export function refuseNode(options: SpawnOptions | undefined): void {
-  const { node, device } = options ?? {};
-  if (node === undefined && device === undefined) return;
+  if (options === undefined || !isForOtherNode(options)) return;
+  const { node, device } = options;
   const other = node === undefined ? `one with ${device}` : `node ${node}`;
   const text = `a child lives on the node of its supervisor, not on ${other}`;
   throw new ActorsError('ACTORS_NOT_SUPPORTED', text);

@@ -37,6 +37,18 @@ export class RelationExits {
     this.telling.dropNews(head, id);
   }
 
+  /** Owner only: the same for its monitors alone. Its links are told by `Relations.sever`. */
+  exitedForMonitors(id: IdWords, exit: number): void {
+    const { lists } = this.records;
+    const head = this.records.head(indexOfId(id.low)) + ends;
+    for (let node = lists.takeInOrder(head); node !== 0;) {
+      const next = lists.next(node);
+      const isLink = (this.records.stateOf(node >> 1) & Flag.isLink) !== 0;
+      if (isLink || this.settleEnd(node, id, exit, false, new Set())) lists.push(head, node);
+      node = next;
+    }
+  }
+
   /**
    * Owner only: an actor has ended for good, and its id has changed.
    * @param exit 0 if its last exit was told before

@@ -146,7 +146,6 @@ export class Relations {
       const isOpen = (state & Flag.alive) !== 0 && queuerOf(state) === 0;
       return isOpen ? withQueuer(state, records.stamp, side) : state;
     });
-    this.telling.discarded(own);
     this.unlink(own, other);
   }
 
@@ -221,14 +220,16 @@ export class Relations {
     const other = records.actorOf(node ^ 1);
     const isOwn = records.isOf(node, own);
     const monitor = records.ticketOf(record) * RECORD_RANGE + record;
+    const isLink = this.isLink(node);
     const before = records.change(record, (state) =>
-      this.telling.made(withoutQueuer(isOwn ? state : state & ~Flag.alive)));
+      this.telling.made(withoutQueuer(isOwn && !isLink ? state : state & ~Flag.alive)));
     if (!isOwn || (before & Flag.alive) === 0) return undefined;
-    const isLink = (before & Flag.isLink) !== 0;
+    // An exit takes its end out of its list; `sever` does not.
+    if (isLink && (before & listedBit(1 - (node & 1))) !== 0) this.telling.discarded(other);
     const isGone = (before & Flag.gone) !== 0;
     const told = isGone ? { count: 1, last: NO_EVENT } : this.#exitsOf(node, isLink);
     if (isLink || isGone || (before & listedBit(1)) === 0) {
-      records.change(record, (state) => state & ~Flag.alive);
+      if (!isLink) records.change(record, (state) => state & ~Flag.alive);
       this.telling.discarded(own);
     }
     if (told.count === 0) return undefined;

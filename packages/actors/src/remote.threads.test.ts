@@ -60,7 +60,7 @@ test('CLUSTER-C6, CLUSTER-NAME-3: who leaves hands over a tree and frees a name'
   const total = b.actorInCluster('total', Sum);
   expect(await total.ask.get()).toBe(3);
   await expect(b.registerInCluster('total', other)).rejects.toThrow('is another actor');
-  await a.leave();
+  await Promise.all([a.leave(), a.leave()]);
   expect(await far.ask.get()).toBe(5);
   await b.registerInCluster('total', other);
   expect(await total.ask.get()).toBe(4);

@@ -21,7 +21,6 @@ import { resolveActorSystemOptions } from './options.js';
 import { pinnings } from './pinning.js';
 import { MAIN_THREAD } from './phases.js';
 import type { FromControl, OutsideNames, ToControl } from './protocol.js';
-import type { ActorRefObject } from './ref-object.js';
 import type { WhenRegisteredOptions } from './contract/names.js';
 import type { ActorScheduler } from './contract/scheduling.js';
 import type { ActorRef } from './contract/ref.js';
@@ -45,8 +44,8 @@ import { threadFor, TracedThread } from './traced-thread.js';
 import { tracers } from './tracer.js';
 import { Trees } from './tree/trees.js';
 import { workerKills } from './worker-kills.js';
-import { exit } from './worker/relating.js';
-import { placementOf } from './worker-threads.js';
+import { exit, requireRef } from './worker/relating.js';
+import { isForOtherNode, placementOf } from './worker-threads.js';
 
 /** What a system is composed of. */
 export interface ActorSystemComponents {
@@ -115,7 +114,8 @@ class MainSystem implements ActorSystem {
   #onReady:
     { readonly resolve: () => void; readonly reject: (error: ActorsError) => void } | undefined;
   #onStopped: (() => void) | undefined;
-  #onLeft: ((refusal: string | undefined) => void) | undefined;
+  /** Of the calls of `leave` that wait, which one request serves. */
+  readonly #onLeft: ((error: ActorsError | undefined) => void)[] = [];
   readonly #nodes = new KnownNodes();
 
   constructor(
@@ -162,7 +162,7 @@ class MainSystem implements ActorSystem {
   spawn<B extends AnyBehaviour>(behaviour: B, ...args: SpawnArguments<B>): ActorRef<B> {
     this.#checkRunning();
     const [given, options] = args as readonly [given?: unknown, options?: SpawnOptions];
-    if (options?.node !== undefined || options?.device !== undefined)
+    if (options !== undefined && isForOtherNode(options))
       return requestSpawn(this.#thread, behaviour, given, options).as(behaviour);
     const placement = placementOf(this.#thread, options?.worker, () => this.#takeWorker());
     const { low, high } = this.#thread.spawn(behaviour, given, placement);
@@ -257,9 +257,7 @@ class MainSystem implements ActorSystem {
   }
 
   inspectActor(ref: ActorRef): ActorInfo {
-    const { low, high, home } = ref as ActorRefObject;
-    if (home.system !== this.#thread.system)
-      throw new ActorsError('ACTORS_VALUE_INVALID', 'inspectActor: a ref of another actor system');
+    const { low, high } = requireRef(this.#thread, ref, 'inspectActor');
     return inspectActor(this.#thread, low, high);
   }
 
@@ -274,11 +272,8 @@ class MainSystem implements ActorSystem {
   async leave(): Promise<void> {
     this.#checkRunning();
     await new Promise<void>((resolve, reject) => {
-      this.#onLeft = (refusal) => {
-        if (refusal === undefined) resolve();
-        else reject(new ActorsError('ACTORS_UNREACHABLE', refusal));
-      };
-      this.#post({ kind: 'leave' });
+      const calls = this.#onLeft.push((error) => (error ? reject(error) : resolve()));
+      if (calls === 1) this.#post({ kind: 'leave' });
     });
     await this.stop();
   }
@@ -319,6 +314,7 @@ class MainSystem implements ActorSystem {
     this.#thread.names.failAll(error);
     this.#thread.waits.failAll(error);
     this.#trees.failAll(error);
+    for (const left of this.#onLeft.splice(0)) left(error());
     this.#thread.mail.notices.wake(MAIN_THREAD);
     this.#onStopped?.();
   }
@@ -339,7 +335,9 @@ class MainSystem implements ActorSystem {
         this.#nodes.note(message.reports);
         return;
       case 'left':
-        this.#onLeft?.(message.refusal);
+        for (const left of this.#onLeft.splice(0)) left(message.refusal === undefined
+          ? undefined
+          : new ActorsError('ACTORS_UNREACHABLE', message.refusal));
         return;
       case 'news':
         this.#trees.apply(message.news);

@@ -9,11 +9,20 @@ const { plain } = ActorBlock;
  * yet imported.
  */
 export class UnknownBehaviours extends Error {
-  readonly indices: readonly number[];
+  readonly #indices: readonly number[];
 
   constructor(indices: readonly number[]) {
     super(`behaviours ${indices.join(', ')} are not imported on this thread`);
-    this.indices = indices;
+    this.#indices = indices;
+  }
+
+  get indices(): readonly number[] {
+    return this.#indices;
+  }
+
+  /** Asks nothing of what a handler has thrown: a proxy may throw at that. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return typeof value === 'object' && value !== null && #indices in value;
   }
 }
 

@@ -335,9 +335,8 @@ function resolveTellWaitOptions(options?: TellWaitOptions): Required<TellWaitOpt
   const unknown = Object.keys(options).find((name) => !Object.hasOwn(tellWaitDefaults, name));
   if (unknown !== undefined)
     throw new ActorsError('ACTORS_OPTION_INVALID', `tellWait has no option ${unknown}`);
-  const resolved = { ...tellWaitDefaults, ...options };
-  const { timeoutMs } = resolved;
-  if (timeoutMs > 0 && timeoutMs <= ASK_TIMEOUT_MAX_MS) return resolved;
+  const { timeoutMs = tellWaitDefaults.timeoutMs } = options;
+  if (timeoutMs > 0 && timeoutMs <= ASK_TIMEOUT_MAX_MS) return { timeoutMs };
   throw new ActorsError(
     'ACTORS_OPTION_INVALID',
     `timeoutMs is ${timeoutMs}; it must be above 0 and at most ${ASK_TIMEOUT_MAX_MS}`,

@@ -27,6 +27,16 @@ export interface Placement {
   readonly isPinned: boolean;
 }
 
+/** True if a spawn names a node or a device. @throws ActorsError ACTORS_OPTION_INVALID */
+export function isForOtherNode(options: SpawnOptions): boolean {
+  for (const name in options) {
+    if (name === 'worker' || name === 'node' || name === 'device') continue;
+    const text = `spawn has no option ${name}; it has worker, node and device`;
+    throw new ActorsError('ACTORS_OPTION_INVALID', text);
+  }
+  return options.node !== undefined || options.device !== undefined;
+}
+
 /**
  * On the chosen worker, pinned, or on the usual one. @throws ActorsError ACTORS_OPTION_INVALID for
  * a worker that the system has not

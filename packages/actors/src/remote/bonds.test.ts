@@ -116,6 +116,39 @@ test('BOND-2: each start that links and fails is heard of once', async () => {
   expect(await settled(nodes, other.ask.heard())).toEqual(Array(4).fill('exited crashed'));
 });
 
+test('BOND-2: an exit breaks no link that was made after it', async () => {
+  const { nodes, a, b } = cluster({ relations: RELATIONS });
+  b.main.names.register('x', (await settled(nodes, b.supervise('T', SUPERVISED))).ref('x'));
+  const holder = await hoarder(nodes);
+  const [witness, other] = [a.spawn(0, Witness), a.actorOn('b', 'x', Brief)];
+  await nodes.settle();
+  holder.tell.stop();
+  other.tell.fail();
+  await nodes.settle();
+  witness.tell.link({ other });
+  await pass(nodes, 1_000, 100);
+  expect(await settled(nodes, witness.ask.heard())).toEqual([]);
+  other.tell.fail();
+  await pass(nodes, 1_000, 100);
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['exited crashed']);
+});
+
+test('BOND-3: refused links give their records back, and crash who has no handler', async () => {
+  const { nodes, a } = cluster({ relations: RELATIONS });
+  await hoarder(nodes);
+  const [witness, other] = [a.spawn(0, Witness), a.spawnOn('b', Brief)];
+  for (let n = 0; n < 3 * RELATIONS; n += 1) {
+    witness.tell.link({ other });
+    await nodes.settle();
+  }
+  const brief = a.spawn(0, Brief);
+  witness.tell.monitor({ other: brief });
+  brief.tell.link({ other });
+  await nodes.settle();
+  expect(await settled(nodes, witness.ask.heard()))
+    .toEqual([...Array<string>(3 * RELATIONS).fill('exited linkRefused'), 'down crashed']);
+});
+
 test('BOND-1: a link holds through a name that a node gave to an actor of another', async () => {
   const { nodes, a } = cluster();
   const named = a.spawnOn('b', Witness);

@@ -1,11 +1,12 @@
 /**
- * Links between actors of two nodes. Each node links its own actor to the stand-in of the other, so
- * that an exit on either side, which both hear of, does what a link does.
+ * Links between actors of two nodes. Each node links its own actor to the stand-in of the other,
+ * and tells the other node what becomes of that link.
  *
  * BOND-1: whose link changed signals the stand-in. What its links are now, against those that the
  *   other node was told of, is what that node is told.
- * BOND-2: an exit that breaks a link is told with the link, for the other node may not watch the
- *   actor yet, or not know of the link at all. It counts once, whichever way it comes first.
+ * BOND-2: an exit that breaks a link is told with that link, in order with those made before and
+ *   after: the other node may not watch the actor yet, or not know of the link at all. What a watch
+ *   tells breaks links only if it is the actor's end.
  * BOND-3: a link that the other node has no room for breaks, with the reason `linkRefused`.
  */
 import { indexOfId } from '../actor-id.js';
@@ -21,13 +22,11 @@ import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import { ifRoom } from './stand-ins.js';
 import type { StandIns } from './stand-ins.js';
-import type { Watches } from './watches.js';
 
 export interface BondsParts {
   readonly thread: ActorThread;
   readonly border: Border;
   readonly standIns: StandIns;
-  readonly watches: Watches;
 }
 
 const NO_EXIT = 0;
@@ -44,7 +43,7 @@ export class Bonds {
 
   /** Something about a stand-in's relations has changed. */
   look(standIn: StandIn): void {
-    const { thread: { relations }, border, watches } = this.#parts;
+    const { thread: { relations }, border } = this.#parts;
     // News wait for an actor that was asked for. They are not for the next one of a name or key.
     const isAwaited = standIn.actor === undefined && !border.follows(standIn);
     const exits = isAwaited ? [] : this.#takeNews(standIn);
@@ -58,8 +57,6 @@ export class Bonds {
       const kind = known.delete(idKey(other.low, other.high)) ? FrameKind.unlink : FrameKind.link;
       this.#tell(kind, standIn, other, exitEvent(reason, true, incarnation));
     }
-    // An exit must not come after a link of the next start, which it would break.
-    watches.tell(standIn.peer);
     for (const [key, id] of linked)
       if (!known.has(key) && !this.#tell(FrameKind.link, standIn, id, NO_EXIT)) linked.delete(key);
     for (const [key, id] of known)
@@ -73,14 +70,16 @@ export class Bonds {
     const { thread, standIns } = this.#parts;
     // Of an actor that has ended that node hears by its watch.
     if (frame.fromHigh >>> 16 !== peer.number || !thread.isAlive(own.low, own.high)) return;
-    if (frame.kind === FrameKind.unlink) this.#unlink(peer, own, frame);
-    else if (!this.#link(peer, own, frame) && frame.detail === NO_EXIT) this.#refuse(peer, frame);
+    if (frame.kind === FrameKind.unlink) {
+      for (const standIn of peer.standInsOf({ low: frame.fromLow, high: frame.fromHigh }))
+        this.#end(standIn, own, frame.detail);
+    } else if (!this.#link(peer, own, frame) && frame.detail === NO_EXIT) this.#refuse(peer, frame);
     // A stand-in passes links on, as it does mail.
     const passing = standIns.at(indexOfId(own.low));
     if (passing !== undefined) this.look(passing);
   }
 
-  /** An exit has broken all links of a stand-in. */
+  /** The end of its actor has broken all links of a stand-in. */
   broken(standIn: StandIn): void {
     this.#known.delete(standIn);
   }
@@ -124,16 +123,6 @@ export class Bonds {
     if (behaviour < 0) return peer.standInsOf(other)[0];
     const { low } = this.#parts.border.standInOf(peer, other, behaviour);
     return peer.standInsOf(other).find((standIn) => standIn.low === low);
-  }
-
-  #unlink(peer: Peer, own: IdWords, { fromLow, fromHigh, detail: exit }: Frame): void {
-    const { thread } = this.#parts;
-    const { reason, incarnation } = readExit(exit);
-    for (const standIn of peer.standInsOf({ low: fromLow, high: fromHigh })) {
-      const now = thread.words[thread.blockOf(standIn.index) + ActorBlock.word.incarnation];
-      const isHeardOf = exit !== NO_EXIT && reason !== 'linkRefused' && incarnation < now;
-      if (!isHeardOf) this.#end(standIn, own, exit);
-    }
   }
 
   #end(standIn: StandIn, own: IdWords, exit: number): void {

@@ -236,7 +236,7 @@ export class Border {
     const own = this.ownOf(actor);
     if (own !== undefined) return own;
     const isOfPeer = actor.high >>> NODE_SHIFT === this.#peer?.number;
-    const keyed = isOfPeer ? this.#peer?.keys.get(idKey(actor.low, actor.high)) : undefined;
+    const keyed = isOfPeer ? keyedBy(this.#peer as Peer, idKey(actor.low, actor.high)) : undefined;
     if (keyed !== undefined) return keyed;
     const behaviour = this.#peer === undefined ? number : this.#peer.behaviours.get(number);
     return behaviour === undefined ? NO_ACTOR : this.#parts.standInFor(actor, behaviour);
@@ -265,6 +265,13 @@ export function answerOf(result: ResultShape | undefined, detail: number): Carri
 /** An encoded value, whose word in a slot is given. */
 export function valueOf(detail: number): Carried {
   return { isValue: true, holdsRefs: (detail & HOLDS_REFS) !== 0, refs: [] };
+}
+
+/** @throws ActorsError ACTORS_ACTORS_EXHAUSTED */
+function keyedBy({ keys, lateKeys }: Peer, key: number): StandIn | undefined {
+  lateKeys.get(key)?.();
+  lateKeys.delete(key);
+  return keys.get(key);
 }
 
 function relativeTo(root: string, module: string): string {

@@ -4,7 +4,7 @@ import { actor } from '../behaviour.js';
 import { group } from '../group.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { Counter } from '../fixtures/counter.js';
-import { settled } from '../fixtures/stepping.js';
+import { pass, settled } from '../fixtures/stepping.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
 
@@ -204,4 +204,35 @@ test('GROUP-1: a group has members on several nodes, by rank, and says whom it l
   await nodes.settle();
   const failures = all.broadcast((member) => member.tell.increment({ by: 1 }));
   expect(failures).toMatchObject([{ rank: 2, error: { code: 'ACTORS_EXITED' } }]);
+});
+
+/** Has the name `total` on a, which b follows; then a is silent until it has lost the lease. */
+async function evicted() {
+  const nodes = cluster('a', 'b');
+  const a = nodes.system('a');
+  await settled(nodes, a.registerInCluster('total', a.spawn(0, Counter)));
+  const total = nodes.system('b').actorInCluster('total', Counter);
+  await settled(nodes, total.ask.get());
+  nodes.change('a', 'suspect');
+  await pass(nodes, 3_000, 100);
+  return { nodes, a, total };
+}
+
+test('CLUSTER-NAME-1: an actor that has its name again has not exited', async () => {
+  const { nodes, total } = await evicted();
+  const { incarnation } = total;
+  nodes.change('a', 'alive');
+  await pass(nodes, 3_000, 100);
+  expect([await settled(nodes, total.ask.get()), total.incarnation]).toEqual([0, incarnation]);
+});
+
+test('CLUSTER-NAME-3: a name that is taken away without its lease is nobody\'s', async () => {
+  const { nodes, a, total } = await evicted();
+  await settled(nodes, a.unregisterInCluster('total'));
+  nodes.change('a', 'alive');
+  await pass(nodes, 3_000, 100);
+  const asked = total.ask.get();
+  await nodes.settle();
+  await settled(nodes, a.registerInCluster('total', a.spawn(0, Counter, { count: 2 })));
+  expect(await settled(nodes, asked)).toBe(2);
 });

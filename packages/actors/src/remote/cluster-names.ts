@@ -125,11 +125,13 @@ class NameClaim implements Tenant {
   }
 
   begin({ epoch }: Lease): void {
+    const { whereabouts } = this.#parts;
     if (this.#actor === undefined) {
+      // It may have been taken from its actor while the lease was lost.
+      whereabouts.tellFree(this.#key, epoch);
       this.#end();
       return;
     }
-    const { whereabouts } = this.#parts;
     whereabouts.announce(this.#key, this.#actor, epoch, () => this.#end());
     whereabouts.tellAll(this.#key);
     this.#settle?.(undefined);

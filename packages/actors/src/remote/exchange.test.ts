@@ -175,6 +175,7 @@ test.each(FLOODS)('no frame from %i on throws or keeps a slot', async (first, se
   }
   await system.settle();
   link.handler?.changed({ id: 'far', number: FAR, state: 'gone' });
+  await system.time.run(5_000); // for letters to nodes that are never met (STRANGER-1)
   const next = system.spawn(0, Total, { sum: 4 });
   expect(await settled(system, next.ask.text())).toBe('sum 4');
   expect(systemStats(system.main).slots.used).toBe(before);

@@ -42,6 +42,7 @@ import { keyOf } from './shard-routes.js';
 import { Shapes } from './shapes.js';
 import { Stalls } from './stalls.js';
 import { StandIns } from './stand-ins.js';
+import { Strangers } from './strangers.js';
 import { missing } from './told-exit.js';
 import type { ToldExit } from './told-exit.js';
 import { Watches } from './watches.js';
@@ -63,6 +64,7 @@ export class Exchange {
   readonly #requests: Requests;
   readonly #watches: Watches;
   readonly #bonds: Bonds;
+  readonly #strangers: Strangers;
   readonly #handOns: HandOns;
   readonly #reception: Reception;
   readonly #destinations: Destinations;
@@ -86,12 +88,13 @@ export class Exchange {
     const outgoing = (this.#outgoing = new OutgoingMail(mail, letters, () => this.#lookAtReady()));
     const incoming = (this.#incoming = new IncomingMail(mail));
     const watches = (this.#watches = new Watches(thread, border, blocks));
-    const bonds = (this.#bonds = new Bonds({ thread, border, standIns, watches }));
+    const bonds = (this.#bonds = new Bonds({ thread, border, standIns }));
     const lives = {
       found: (standIn: StandIn, actor: IdWords) => this.#found(standIn, actor),
       end: (standIn: StandIn, exit: ToldExit) => this.#end(standIn, exit),
     };
-    const handOns = (this.#handOns = new HandOns({ border, peers, standIns, ...lives }));
+    const strangers = (this.#strangers = new Strangers({ thread, peers, standIns, ...lives }));
+    const handOns = (this.#handOns = new HandOns({ border, peers, standIns, strangers, ...lives }));
     const requests = (this.#requests = new Requests({
       ...parts, border, shapes,
       open: (text, behaviour) => this.clusterActors.shards.open(...keyOf(text), behaviour),
@@ -237,6 +240,7 @@ export class Exchange {
     const peer = this.#peers.meet(neighbour);
     if (peer === undefined) return;
     if (state === 'alive') this.#destinations.met(peer);
+    this.#strangers.met(peer);
     this.#parts.meet({ id, number: peer.number, state });
     if (state !== 'alive') this.#outgoing.asks.failAll(peer);
     this.clusterActors.changed(peer);
@@ -298,9 +302,12 @@ export class Exchange {
   }
 
   #standInFor(actor: IdWords, behaviour: number, of?: Peer): IdWords {
-    const peer = of ?? this.#peers.numbered(actor.high >>> 16);
-    // A node that is gone, or not known yet: nobody that can be reached.
-    if (peer === undefined) return NOBODY;
+    const node = actor.high >>> 16;
+    const peer = of ?? this.#peers.numbered(node);
+    if (peer === undefined) {
+      const isNobody = node === 0 || node === this.#peers.self.number || this.#peers.isGone(node);
+      return isNobody ? NOBODY : this.#strangers.standInFor(actor, behaviour);
+    }
     // One that follows a name or a key stands for this actor only for now.
     const known = peer.standInsOf(actor).find((one) => !this.#border.follows(one));
     if (known !== undefined) return known;

@@ -15,15 +15,15 @@ import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import type { Peers } from './peers.js';
 import type { StandIns } from './stand-ins.js';
-import { exitOf, missing } from './told-exit.js';
+import type { Strangers } from './strangers.js';
+import { exitOf } from './told-exit.js';
 import type { ToldExit } from './told-exit.js';
 
 export interface HandOnsParts {
   readonly border: Border;
   readonly peers: Peers;
   readonly standIns: StandIns;
-  /** The actor of a stand-in is known. */
-  readonly found: (standIn: StandIn, actor: IdWords) => void;
+  readonly strangers: Strangers;
   readonly end: (standIn: StandIn, exit: ToldExit) => void;
 }
 
@@ -81,18 +81,11 @@ export class HandOns {
 
   /** That node knows the actor now, or that there is none. */
   resolved(giver: Peer, frame: Frame): void {
-    const { peers, found, end } = this.#parts;
+    const { strangers, end } = this.#parts;
     const standIn = giver.keys.get(idKey(frame.low, frame.high));
     if (standIn === undefined || !this.#taken.has(standIn) || standIn.actor !== undefined) return;
-    const actor = { low: frame.fromLow, high: frame.fromHigh };
-    const peer = peers.all.find(({ number }) => number === actor.high >>> 16);
-    if (actor.low === 0) end(standIn, { ...exitOf(frame), incarnation: undefined });
-    else if (peer === undefined) end(standIn, missing('nodeLost', 'its node is not known here'));
-    else {
-      standIn.peer = peer;
-      peer.send(FrameKind.watch, actor);
-      found(standIn, actor);
-    }
+    if (frame.fromLow === 0) end(standIn, { ...exitOf(frame), incarnation: undefined });
+    else strangers.bind(standIn, { low: frame.fromLow, high: frame.fromHigh });
   }
 
   #resolve(standIn: StandIn, fields: Partial<Frame>): void {

@@ -43,6 +43,8 @@ export class Peer implements PackTarget {
   toldKeys = new WeakSet<StandIn>();
   /** Stand-ins here for the same actors as some there, by the `idKey` of those. */
   readonly keys = new Map<number, StandIn>();
+  /** Each makes one of `keys`, for which there was no room when it was told. */
+  readonly lateKeys = new Map<number, () => void>();
   /** Index here by its number there; undefined for one that differs here. */
   readonly behaviours = new Map<number, number | undefined>();
   /** By `idKey` of the actor (STAND-IN-1). */

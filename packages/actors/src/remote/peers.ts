@@ -63,6 +63,11 @@ export class Peers {
     return this.all.find((peer) => peer.number === number && peer !== this.self);
   }
 
+  /** True for the last start of a node that is gone. */
+  isGone(number: number): boolean {
+    return [...this.#gone.values()].some((peer) => peer.number === number);
+  }
+
   /** Takes in what is new of a node; undefined for one that is gone and was never met. */
   meet(neighbour: Neighbour): Peer | undefined {
     const { id, number, state } = neighbour;

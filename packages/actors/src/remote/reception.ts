@@ -6,27 +6,33 @@
  * RECEPTION-2: a malformed frame closes its connection. The frames around it count.
  */
 import type { ReturnCause } from '@ganglion/distribution';
+import { indexOfId } from '../actor-id.js';
 import { EXITS } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { Attachments } from './attachments.js';
 import type { Bonds } from './bonds.js';
+import type { Border } from './border.js';
 import type { ClusterActors } from './cluster-actors.js';
 import type { ExchangeParts } from './exchange-parts.js';
-import { FrameKind, isRequest } from './frame.js';
-import type { Frame, FrameReader } from './frame.js';
-import type { HandOns, HandOnsParts } from './hand-ons.js';
+import { encodeFrame, FrameKind, FrameReader, isRequest } from './frame.js';
+import type { Frame } from './frame.js';
+import type { HandOns } from './hand-ons.js';
 import type { IncomingMail } from './incoming.js';
 import type { Letters } from './letters.js';
 import type { OutgoingMail } from './outgoing.js';
 import { unpack } from './pack.js';
 import type { Parcel } from './pack.js';
+import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
 import type { Requests } from './requests.js';
+import { ifRoom } from './stand-ins.js';
+import type { StrangersParts } from './strangers.js';
 import { exitOf, missing } from './told-exit.js';
 import type { Watches } from './watches.js';
 
 export interface ReceptionParts extends Pick<ExchangeParts, 'thread' | 'seat' | 'emit'>,
-  HandOnsParts {
+  Omit<StrangersParts, 'thread'> {
+  readonly border: Border;
   readonly attachments: Attachments;
   readonly letters: Letters;
   readonly outgoing: OutgoingMail;
@@ -72,8 +78,9 @@ export class Reception {
     switch (frame.kind) {
       case FrameKind.tell:
       case FrameKind.ask:
-        parts.incoming.deliver(peer, own, frame);
+        this.#deliver(peer, own, frame);
         return;
+      case FrameKind.key: this.#importKey(peer, frame); return;
       case FrameKind.reply: parts.outgoing.answered(peer, frame); return;
       case FrameKind.bounce:
         parts.letters.returned(parts.peers.addressee(peer.id, frame) ?? peer, frame, 'waiting');
@@ -89,10 +96,7 @@ export class Reception {
         if (own !== undefined) this.#handleOwn(peer, own, frame);
         return;
       case FrameKind.exit:
-        for (const standIn of peer.standInsOf(frame)) {
-          parts.bonds.broken(standIn);
-          parts.standIns.exited(standIn, exitOf(frame));
-        }
+        for (const standIn of peer.standInsOf(frame)) parts.standIns.exited(standIn, exitOf(frame));
         return;
       case FrameKind.end:
         for (const standIn of peer.standInsOf(frame)) parts.end(standIn, exitOf(frame));
@@ -105,6 +109,23 @@ export class Reception {
         return;
       default: if (!parts.clusterActors.receive(peer, frame)) this.#handleRequest(peer, frame);
     }
+  }
+
+  #deliver(peer: Peer, own: IdWords | undefined, frame: FrameReader): void {
+    const { incoming, standIns, clusterActors } = this.#parts;
+    incoming.deliver(peer, own, frame);
+    // Mail of this thread announces itself to nobody, and the first starts the actor of a key.
+    const passing = own && standIns.at(indexOfId(own.low));
+    if (passing !== undefined) clusterActors.routes.look(passing);
+  }
+
+  /** It is told once: without room now, its stand-in is made for the first reference. */
+  #importKey(peer: Peer, frame: Frame): void {
+    const { clusterActors } = this.#parts;
+    if (ifRoom(() => clusterActors.receive(peer, frame)) !== undefined) return;
+    const kept = new FrameReader(encodeFrame(frame.kind, frame));
+    kept.next();
+    peer.lateKeys.set(idKey(frame.low, frame.high), () => void clusterActors.receive(peer, kept));
   }
 
   /** A frame about an actor of this node. */

@@ -5,9 +5,12 @@ import type { Timer } from '@ganglion/runtime/contract';
 import type {
   ClusterSeat, Neighbour, NodeReport, SeatComponents, SeatHandler,
 } from '../contract/cluster.js';
+import { ActorsError } from '../errors.js';
 import { refusalsOf, reportRefusals } from './refusal-reports.js';
 
 const SERVICE = 'actors';
+/** The largest message, and as much for its references. */
+const FRAME_BYTES_MIN = 2 ** 21;
 
 class MemberSeat implements ClusterSeat {
   readonly id: string;
@@ -30,17 +33,23 @@ class MemberSeat implements ClusterSeat {
     const { port, node, start } = this.#cluster;
     const addresses = (): ReadonlyMap<string, string> =>
       new Map(this.#cluster.nodes().map(({ id, address }) => [id, address]));
+    const transport = port.service(SERVICE);
+    if (transport.frameBytesMax < FRAME_BYTES_MIN) {
+      const text = `frameBytesMax is ${transport.frameBytesMax}; actors need ${FRAME_BYTES_MIN}`;
+      throw new ActorsError('ACTORS_OPTION_INVALID', text);
+    }
     const opened = await links({
       id: node,
       boot: start,
       address: port.address,
-      transport: port.service(SERVICE),
+      transport,
       clock,
       timers,
       random,
       addressOf: (id) => addresses().get(id),
-      // A node may hear of this one before this one hears of it: its frames wait until then.
-      admits: (id, boot) => this.#cluster.nodes()
+      // A node may hear of this one before this one hears of it: its frames wait until then,
+      // and until there is somebody who takes them.
+      admits: (id, boot) => this.#handler !== undefined && this.#cluster.nodes()
         .some((member) => member.id === id && member.start === boot),
       // Exits, links and names are frames too: none may be lost between two members (EXCHANGE-1).
       awaits: (id) => addresses().has(id),
@@ -109,7 +118,8 @@ class MemberSeat implements ClusterSeat {
 /**
  * The seat of a system in a cluster, which stops with the system.
  * @param root as in `ClusterSeat`
- * @throws DistributionError as `links` does
+ * @throws DistributionError as `links` does; ActorsError ACTORS_OPTION_INVALID for a transport
+ *   whose frames have less than 2 MiB
  */
 export async function seatIn(
   cluster: Cluster,

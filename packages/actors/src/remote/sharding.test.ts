@@ -288,6 +288,35 @@ test('SHARD-6: a node is told of a key once, and again after a frame has come ba
   expect(await give()).toBe(2);
 });
 
+test('SHARD-4: mail of another node through a name of this one starts the actor', async () => {
+  const [nodes, accounts] = await pair();
+  nodes.system('a').main.names.register('first', accounts.of('alice'));
+  const asked = nodes.system('b').actorOn('a', 'first', Account).ask.entries();
+  expect((await settled(nodes, asked)).key).toBe('alice');
+});
+
+test('SHARD-6: a key that found a node full is a key there when it comes again', async () => {
+  const nodes = cluster(['a', 'b'], { maxActors: 6 });
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const own = b.spawn(0, Clerk);
+  b.main.names.register('clerk', own);
+  const clerk = a.actorOn('b', 'clerk', Clerk);
+  await pass(nodes);
+  const others = Array.from({ length: 5 }, () => b.spawn(0, Clerk));
+  const account = a.sharded('accounts', Account).of('alice');
+  for (const isFull of [true, false]) {
+    if (!isFull) for (const other of others) b.exit(other, 'killed');
+    await pass(nodes);
+    clerk.tell.meet({ account });
+    await pass(nodes);
+  }
+  const accounts = b.sharded('accounts', Account);
+  nodes.change('a', 'gone');
+  own.tell.pay({ amount: 7 });
+  for (let ms = 0; ms < 3_000; ms += 200) await pass(nodes);
+  expect((await settled(nodes, accounts.of('alice').ask.entries())).amounts).toEqual([7]);
+});
+
 test('handlers find the actors of keys as the main thread does', async () => {
   const [nodes, accounts] = await pair();
   const clerk = nodes.system('b').spawn(0, Clerk);

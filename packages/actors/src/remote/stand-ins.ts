@@ -162,14 +162,14 @@ export class StandIns {
     else standIn.exits |= bits;
   }
 
-  /** An exit of an actor that may start again. */
+  /** An exit of an actor that may start again. Its links hear of it by themselves (BOND-2). */
   exited({ low, high, index }: StandIn, exit: ToldExit): void {
     const { words, relations } = this.#thread;
     const block = this.#thread.blockOf(index);
     const { reason, incarnation = words[block + word.incarnation] } = exit;
     Atomics.store(words, block + word.exitReason, reasonNumber(reason));
     Atomics.store(words, block + word.incarnation, incarnation + 1);
-    relations.exits.exited({ low, high }, exitEvent(reason, true, incarnation));
+    relations.exits.exitedForMonitors({ low, high }, exitEvent(reason, true, incarnation));
   }
 
   /** The actor has ended for good, or there is none. */

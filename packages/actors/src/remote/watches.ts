@@ -10,7 +10,7 @@
 import { indexOfId } from '../actor-id.js';
 import type { ExitReason } from '../contract/behaviour.js';
 import { ActorBlock } from '../layouts.js';
-import { reasonNumber, reasonOf } from '../phases.js';
+import { Phase, reasonNumber, reasonOf } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
@@ -39,8 +39,8 @@ interface Watched {
 interface Unrecorded {
   readonly peer: Peer;
   readonly watched: Watched;
-  /** The start whose exit is the next to be told. */
-  readonly incarnation: number;
+  /** The last start that had exited when it was looked at. */
+  readonly exited: number;
 }
 
 /** See the file's header. */
@@ -67,37 +67,23 @@ export class Watches {
     if (watched.peers.has(peer)) return;
     watched.peers.add(peer);
     this.#watched.set(key, watched);
-    const incarnation = Math.max(1, this.#wordOf(own, 'incarnation'));
     // While others wait, one that is free is theirs.
     if (this.#unrecorded.length > 0 || !this.#record(peer, own))
-      this.#wait({ peer, watched, incarnation });
+      this.#wait({ peer, watched, exited: this.#lastExited(own) });
   }
 
   /** True for a deputy, whose news were told. */
   look(index: number): boolean {
     const peer = this.#peers.get(index);
-    if (peer !== undefined) this.tell(peer);
+    if (peer !== undefined) this.#tellNews(peer);
     return peer !== undefined;
-  }
-
-  /** Tells a node of the exits that there have been. */
-  tell(peer: Peer): void {
-    if (peer.deputy === undefined) return;
-    const { relations } = this.#thread;
-    relations.sweep(peer.deputy);
-    for (let node = relations.takeNews(indexOfId(peer.deputy.low)); node !== 0;) {
-      const next = relations.nextNews(node);
-      const news = relations.read(node, peer.deputy);
-      if (news !== undefined) this.#tell(peer, news.other, news.reason, news.incarnation);
-      node = next;
-    }
   }
 
   /** A supervisor starts the actor no more. */
   released(own: IdWords): void {
     const watched = this.#watched.get(idKey(own.low, own.high));
     if (watched === undefined) return;
-    for (const peer of watched.peers) this.tell(peer);
+    for (const peer of watched.peers) this.#tellNews(peer);
     for (const peer of watched.peers) this.#tellEnd(peer, own, watched.reason, watched.incarnation);
   }
 
@@ -113,6 +99,18 @@ export class Watches {
     peer.deputy = undefined;
     this.#blocks.close(deputy);
     this.#thread.relations.exits.ended(deputy, 0);
+  }
+
+  #tellNews(peer: Peer): void {
+    if (peer.deputy === undefined) return;
+    const { relations } = this.#thread;
+    relations.sweep(peer.deputy);
+    for (let node = relations.takeNews(indexOfId(peer.deputy.low)); node !== 0;) {
+      const next = relations.nextNews(node);
+      const news = relations.read(node, peer.deputy);
+      if (news !== undefined) this.#tell(peer, news.other, news.reason, news.incarnation);
+      node = next;
+    }
   }
 
   /** False without room. */
@@ -134,18 +132,24 @@ export class Watches {
       if (!peers.has(peer)) continue;
       hasRoom &&= this.#record(peer, id);
       // After the monitor, which tells what is later than this.
-      const incarnation = this.#wordOf(id, 'incarnation');
+      const exited = this.#lastExited(id);
       const reason = reasonOf(this.#wordOf(id, 'exitReason')) ?? 'noActor';
       if (!this.#thread.isAlive(id.low, id.high)) {
         if (!hasRoom) this.#tellEnd(peer, id, 'noActor', 0);
         continue;
       }
-      if (incarnation > watch.incarnation) this.#tell(peer, id, reason, incarnation - 1);
-      if (!hasRoom) this.#wait({ ...watch, incarnation: Math.max(1, incarnation) });
+      if (exited > watch.exited) this.#tell(peer, id, reason, exited);
+      if (!hasRoom) this.#wait({ ...watch, exited: Math.max(exited, watch.exited) });
     }
   }
 
-  #wordOf({ low }: IdWords, name: 'incarnation' | 'exitReason'): number {
+  /** Never too high: the count of starts is read before the phase. */
+  #lastExited(id: IdWords): number {
+    const starts = this.#wordOf(id, 'incarnation');
+    return this.#wordOf(id, 'phase') === Phase.down ? starts : Math.max(0, starts - 1);
+  }
+
+  #wordOf({ low }: IdWords, name: 'incarnation' | 'exitReason' | 'phase'): number {
     return Atomics.load(this.#thread.words, this.#thread.blockOf(low) + ActorBlock.word[name]);
   }
 

@@ -120,11 +120,16 @@ export class Whereabouts {
     const own = this.#own.get(name);
     if (own === undefined) return false;
     this.withdraw(name);
+    this.tellFree(name, own.epoch);
+    return true;
+  }
+
+  /** Who follows a name hears that it is nobody's, under the lease of an epoch. */
+  tellFree(name: string, epoch: number): void {
     this.#number += 1;
     const payload = new TextEncoder().encode(name);
     for (const peer of this.#followers.get(name) ?? [])
-      peer.send(FrameKind.located, { number: own.epoch, detail: this.#number, payload });
-    return true;
+      peer.send(FrameKind.located, { number: epoch, detail: this.#number, payload });
   }
 
   /** An actor of this node has ended for good. */
@@ -261,6 +266,8 @@ export class Whereabouts {
       this.#parts.end(standIn, missing('behaviourUnknown', text));
       return;
     }
+    // Its node has lost the lease for a while, and the actor has lived on.
+    if (standIn.actor?.low === actor.low && standIn.actor.high === actor.high) return;
     if (standIn.actor !== undefined)
       this.#parts.unbind(standIn, missing('nodeLost', 'it has moved'));
     standIn.peer = peer;

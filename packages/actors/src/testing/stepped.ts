@@ -28,7 +28,7 @@ import { GuardedQueue } from '../guarded-queue.js';
 import { GENERATIONS, MAX_WORKERS } from '../limits.js';
 import { SystemMemory } from '../memory.js';
 import type { MemorySizes } from '../memory.js';
-import { CONTROL_THREAD, exitSignal, MAIN_THREAD } from '../phases.js';
+import { CONTROL_THREAD, MAIN_THREAD } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { ClusterCalls } from '../remote/cluster-calls.js';
 import { requestActor } from '../remote/request.js';
@@ -41,6 +41,7 @@ import { shardedOn } from '../sharded.js';
 import { Sleeper } from '../sleeper.js';
 import type { ActorThread } from '../thread.js';
 import { threadFor, TracedThread } from '../traced-thread.js';
+import { exit } from '../worker/relating.js';
 import { Scheduler } from '../worker/scheduler.js';
 import { workerOf, workerThread } from '../worker-threads.js';
 import type { SteppedEnd } from './end.js';
@@ -246,10 +247,7 @@ class Stepped implements SteppedSystem {
     return this.#controlled.trees.supervise(name, spec);
   };
 
-  readonly exit = (ref: ActorRef, reason: ExitRequest): boolean => {
-    const { low, high } = ref as ActorRefObject;
-    return this.main.mail.notices.signal(low, high, exitSignal(reason));
-  };
+  readonly exit = (ref: ActorRef, reason: ExitRequest): boolean => exit(this.main, ref, reason);
 
   readonly step = (worker: number, budget: number = BUDGET): number =>
     this.#at(worker).scheduler.step(budget);

@@ -74,7 +74,7 @@ test('exit refuses a reference of another system, and a reason that is none', as
   ender?.tell.end({ other: other as ActorRef });
   await system?.settle();
   expect(told).toEqual([
-    'monitor, link and exit take a reference of this actor system',
+    'exit takes a reference of this actor system',
     'an exit is normal, shutdown or killed, not kill',
     'sent',
   ]);

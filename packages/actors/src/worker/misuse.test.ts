@@ -23,6 +23,11 @@ const oddities: Readonly<Record<string, () => unknown>> = {
 
 const thrown: Readonly<Record<string, () => unknown>> = {
   'an object without a text': () => Object.create(null) as unknown,
+  'a revoked proxy': () => {
+    const { proxy, revoke } = Proxy.revocable({}, {});
+    revoke();
+    return proxy;
+  },
   'an error whose message throws': () =>
     Object.defineProperty(new Error('x'), 'message', {
       get: () => {

@@ -134,6 +134,10 @@ export class NewsTurns {
     if (!news.isLink) return this.#call(index, program, 'down', down, this.#downOf(news));
     if (exited !== undefined)
       return this.#call(index, program, 'exited', exited, this.#exitOf(news));
+    if (news.reason === 'linkRefused') {
+      const error = new Error('another node had no room for its link');
+      return { kind: 'ends', reason: 'crashed', error };
+    }
     return news.reason === 'normal' ? GOES_ON : { kind: 'ends', reason: news.reason };
   }
 

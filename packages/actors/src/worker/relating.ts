@@ -15,7 +15,7 @@ import type { ActorThread } from '../thread.js';
  */
 export function monitor(thread: ActorThread, own: IdWords, target: ActorRef): number {
   const block = requireOwn(thread, own);
-  const other = requireRef(thread, target);
+  const other = requireRef(thread, target, 'monitor');
   const program = thread.programs[thread.words[block + ActorBlock.plain.behaviour]];
   if (program?.code.down === undefined) {
     const name = thread.describe(own.low);
@@ -33,7 +33,7 @@ export function demonitor(thread: ActorThread, own: IdWords, number: number): bo
 /** @throws ActorsError ACTORS_VALUE_INVALID, ACTORS_RELATIONS_EXHAUSTED */
 export function link(thread: ActorThread, own: IdWords, target: ActorRef): void {
   requireOwn(thread, own);
-  const other = requireRef(thread, target);
+  const other = requireRef(thread, target, 'link');
   if (isSame(own, other) || thread.relations.isLinked(own, other)) return;
   made(thread, thread.relations.make(own, other, true));
   tellStandIn(thread, other);
@@ -42,7 +42,7 @@ export function link(thread: ActorThread, own: IdWords, target: ActorRef): void 
 /** @throws ActorsError ACTORS_VALUE_INVALID */
 export function unlink(thread: ActorThread, own: IdWords, target: ActorRef): boolean {
   requireOwn(thread, own);
-  const other = requireRef(thread, target);
+  const other = requireRef(thread, target, 'unlink');
   const was = thread.relations.unlink(own, other);
   tellStandIn(thread, other);
   return was;
@@ -72,16 +72,17 @@ function requireOwn(thread: ActorThread, { low, high }: IdWords): number {
 
 /** Signals an exit; false if the actor has ended. @throws ActorsError ACTORS_VALUE_INVALID */
 export function exit(thread: ActorThread, target: ActorRef, reason: ExitRequest): boolean {
-  const { low, high } = requireRef(thread, target);
+  const { low, high } = requireRef(thread, target, 'exit');
   const signal = exitSignal(reason) & EXITS;
   if (signal !== 0) return thread.mail.notices.signal(low, high, signal);
   const text = `an exit is normal, shutdown or killed, not ${String(reason)}`;
   throw new ActorsError('ACTORS_VALUE_INVALID', text);
 }
 
-function requireRef(thread: ActorThread, target: ActorRef): ActorRefObject {
+/** @throws ActorsError ACTORS_VALUE_INVALID */
+export function requireRef(thread: ActorThread, target: ActorRef, taker: string): ActorRefObject {
   if (target instanceof ActorRefObject && target.home.system === thread.system) return target;
-  const text = 'monitor, link and exit take a reference of this actor system';
+  const text = `${taker} takes a reference of this actor system`;
   throw new ActorsError('ACTORS_VALUE_INVALID', text);
 }
 

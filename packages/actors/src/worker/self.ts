@@ -18,7 +18,7 @@ import { shardedOn } from '../sharded.js';
 import type { ActorThread } from '../thread.js';
 import type { CalledSupervisor, HandlerCalls } from '../tree/calls.js';
 import type { LaterObject } from '../timer-messages.js';
-import { placementOf } from '../worker-threads.js';
+import { isForOtherNode, placementOf } from '../worker-threads.js';
 import { demonitor, exit, link, monitor, unlink } from './relating.js';
 import { asNative } from './turn-mark.js';
 
@@ -80,7 +80,7 @@ export class ActorSelf implements NameRegistry, Relating {
 
   spawn(behaviour: AnyBehaviour, args?: unknown, options?: SpawnOptions): ActorRef {
     const { thread, worker } = this.home;
-    if (options?.node !== undefined || options?.device !== undefined)
+    if (options !== undefined && isForOtherNode(options))
       return requestSpawn(thread, behaviour, args, options);
     const placement = options?.worker === undefined
       ? thread.here

@@ -33,7 +33,7 @@ export const isAddonBuilt = (root) => existsSync(join(root, addonFile));
 export const addonStep = {
   name: 'addon',
   title: 'building the native addon',
-  limitMs: 120_000,
+  limitMs: 300_000,
   mayFail: true,
   isCurrent(root, environment = process.env) {
     const stamp = readJson(stampFile(root));

@@ -1,13 +1,15 @@
 /**
- * Step 2: TypeScript to dist. Up to date means that sources have the names, sizes and times, and
- * outputs the names and sizes, that the stamp recorded at the end of the last whole build.
+ * Step 2: TypeScript to JavaScript in dist; to check types and write declarations takes twenty
+ * times as long, and is left to `npm run build`. Up to date means that sources have the names,
+ * sizes and times, and outputs the names and sizes, that the stamp recorded at the end of the last
+ * whole build.
  */
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { npmCommand } from './paths.mjs';
 import { fingerprintOf, readJson } from './fingerprint.mjs';
 
-const SHARED = ['package.json', 'package-lock.json', 'nx.json', 'tsconfig.base.json'];
+const SHARED = ['package.json', 'package-lock.json'];
 const stampFile = (root) => join(root, '.bootstrap', 'build.json');
 
 /** Folders of the workspace's packages, from the globs in package.json. */
@@ -23,13 +25,12 @@ export function workspaceFolders(root) {
   });
 }
 
-const isCode = (file) => !/\.(map|tsbuildinfo)$/.test(file);
+const isCode = (file) => file.endsWith('.js');
 
 function sourcesOf(root) {
   const own = workspaceFolders(root).flatMap((folder) => [
     `${folder}/src`,
     `${folder}/package.json`,
-    `${folder}/tsconfig.json`,
   ]);
   return fingerprintOf(root, [...SHARED, 'tools/compile.mjs', ...own]);
 }
@@ -53,8 +54,7 @@ export const buildStep = {
     rmSync(stampFile(root), { force: true });
     sourcesBefore = sourcesOf(root);
   },
-  command: () => [...npmCommand(), 'run', '--silent', 'build:all'],
-  environment: { NX_DAEMON: 'false', NX_NO_CLOUD: 'true', NX_TUI: 'false' },
+  command: () => [...npmCommand(), 'run', '--silent', 'build:code'],
   after(root) {
     mkdirSync(join(root, '.bootstrap'), { recursive: true });
     const stamp = { sources: sourcesBefore, outputs: outputsOf(root) };

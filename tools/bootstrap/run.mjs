@@ -44,7 +44,6 @@ async function runStep(step) {
   step.before?.(root);
   const result = await runLogged(step.command(), {
     cwd: root,
-    env: { ...process.env, ...step.environment },
     log: join(root, log),
     limitMs: step.limitMs,
     onStart(pid) {

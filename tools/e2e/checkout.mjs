@@ -39,7 +39,7 @@ const files = {
     name: 'checkout',
     private: true,
     workspaces: ['packages/*', 'native'],
-    scripts: { 'build:all': 'node build.mjs' },
+    scripts: { 'build:code': 'node build.mjs' },
   },
   'package-lock.json': {
     name: 'checkout',

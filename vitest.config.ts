@@ -13,6 +13,31 @@ const COMPUTING = {
 /** What is polled for may need a new thread or process, on a busy machine. */
 const PATIENT = { expect: { poll: { timeout: 10_000 } } };
 
+const UNIT = {
+  include: ['{packages/*,examples/*}/src/**/*.test.ts', 'tools/**/*.test.{ts,mjs}'],
+  exclude: [
+    ...EXCLUDE,
+    '**/*.{threads,explore,sim,devices,e2e}.test.{ts,mjs}',
+    'packages/gpu/src/**/*.conformance.test.ts',
+    'examples/custom-backend/src/*.conformance.test.ts',
+  ],
+  ...COMPUTING,
+  ...PATIENT,
+  // A limit for what hangs, not for a busy machine.
+  testTimeout: 30_000,
+};
+
+/** Unit tests that change their process: the addon's state, environment, globals or modules. */
+const ALONE = [
+  'native/src/**/*.test.ts',
+  '{packages/app,examples/custom-kernel}/src/**/*.test.ts',
+  'packages/gpu/src/{cpu,device,collectives,dawn}/*.test.ts',
+  'packages/gpu/src/{views-in-place,lowering/attention}.test.ts',
+  'packages/actors/src/devices/*.test.ts',
+  'packages/memory/src/word-atomics.test.ts',
+  'packages/runtime/src/{timers,codec/plain-javascript,storage/files}.test.ts',
+];
+
 /**
  * One project a suite; budgets are in tools/test/suites.mjs. `unit`, `kits` and `simulation`
  * resolve the workspace's packages to their sources; explorations of interleavings are simulations
@@ -26,26 +51,10 @@ export default defineConfig({
     projects: [
       {
         ssr: SOURCE,
-        test: {
-          name: 'unit',
-          include: [
-            'packages/*/src/**/*.test.ts',
-            'native/src/**/*.test.ts',
-            'examples/*/src/**/*.test.ts',
-            'tools/**/*.test.{ts,mjs}',
-          ],
-          exclude: [
-            ...EXCLUDE,
-            '**/*.{threads,explore,sim,devices,e2e}.test.{ts,mjs}',
-            'packages/gpu/src/**/*.conformance.test.ts',
-            'examples/custom-backend/src/*.conformance.test.ts',
-          ],
-          ...COMPUTING,
-          ...PATIENT,
-          // A limit for what hangs, not for a busy machine.
-          testTimeout: 30_000,
-        },
+        // A process and its imports take longer than most of these files.
+        test: { ...UNIT, name: 'unit', exclude: [...UNIT.exclude, ...ALONE], isolate: false },
       },
+      { ssr: SOURCE, test: { ...UNIT, name: 'unit alone', include: ALONE } },
       {
         test: {
           name: 'threads',

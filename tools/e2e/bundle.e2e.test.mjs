@@ -28,7 +28,7 @@ describe.skipIf(!isTarget)('a bundle in an empty folder, with an empty PATH', ()
     return { status, stdout };
   };
 
-  test('runs the kit', () => {
+  test('runs the kit', { tags: 'long' }, () => {
     const { status, stdout } = run('kits', '--short', 'reference');
     expect(stdout).toMatch(/^# pass [1-9]\d+$/m);
     expect([status, /^# fail .*$/m.exec(stdout)?.[0]]).toEqual([0, '# fail 0']);

@@ -1,4 +1,7 @@
-/** Runs that end in the middle: nothing half-written, and `--resume` gives the undisturbed bits. */
+/**
+ * Runs that end in the middle: nothing half-written, and `--resume` gives the undisturbed bits.
+ * @module-tag long
+ */
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { makeFolder, script } from './command.mjs';

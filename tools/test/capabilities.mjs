@@ -34,6 +34,7 @@ export function capabilities(root) {
     addon: isAddonBuilt(root),
     avx2: flags.has('avx2') && flags.has('fma'),
     avx512: flags.has('avx512f'),
+    avx512bf16: flags.has('avx512_bf16'),
     compiler: runs('g++', '--version'),
     etcd: runs('etcd', '--version'),
     linux: process.platform === 'linux',

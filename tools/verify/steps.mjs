@@ -70,22 +70,20 @@ const COVERAGE = {
   echo: true,
 };
 
-const NATIVE_CORE = [
+const inNative = (script) => [...npmCommand(), 'run', '--silent', script, '-w', 'native'];
+const withoutCompiler = () =>
+  (runs('g++') && runs('cmake') ? undefined : 'apt-get install g++ cmake');
+
+/** The builds of the native core. */
+const CORES = [
+  { build: 'release', title: 'native core', skip: withoutCompiler },
+  { build: 'sanitized', title: 'native core with sanitizers', skip: withoutCompiler },
   {
-    name: 'native core with sanitizers',
-    command: [...npmCommand(), 'run', '--silent', 'test:core', '-w', 'native'],
-    fix: 'native/README.md says how to run one test alone',
-    skip: () => (runs('g++') && runs('cmake') ? undefined : 'apt-get install g++ cmake'),
-    limitMs: 900_000,
-  },
-  {
-    name: 'native core on NEON, emulated',
-    command: [...npmCommand(), 'run', '--silent', 'test:core:arm64', '-w', 'native'],
-    fix: 'NUMERICS-N2: every level gives the same bits',
+    build: 'arm64',
+    title: 'native core on NEON, emulated',
     skip: () => (['cmake', 'aarch64-linux-gnu-g++', 'qemu-aarch64'].every(runs)
       ? undefined
       : 'apt-get install cmake g++-aarch64-linux-gnu qemu-user'),
-    limitMs: 900_000,
   },
 ];
 
@@ -101,12 +99,18 @@ const COMPILE_MATRIX = TARGETS.map((target) => ({
   },
 }));
 
+/** The first step: others need what it writes. */
+export const BUILD = {
+  name: 'types and declarations',
+  command: [...npmCommand(), 'run', '--silent', 'build:all'],
+  fix: 'correct the types',
+};
+
 /**
  * `fix` says what to do when the step fails; `skip` gives a reason when this machine cannot run
  * it. `limitMs` ends a step that hangs. With `echo` its output is shown also when it passes.
  */
 export const steps = (published) => [
-  { name: 'types', command: tool('tsc', '-b'), fix: 'correct the types' },
   {
     name: 'lint',
     command: tool('oxlint', '--deny-warnings'),
@@ -134,17 +138,11 @@ export const steps = (published) => [
     command: node('tools/verify/packed-check.mjs'),
     fix: 'declare what is imported, ship what is exported',
   },
-  ...COMPILE_MATRIX,
-  {
-    name: 'bundle',
-    command: node('tools/bundle.mjs', '--out', '.bootstrap/bundle.tar.gz'),
-    fix: 'BUNDLE-2: find what has grown, with tar -tvf .bootstrap/bundle.tar.gz',
-    skip: () => (`${process.platform}-${process.arch}` === 'linux-x64' ? undefined : 'linux-x64'),
-  },
   ...PROJECTS_WITH_LONG.map((project) => ({
     name: `long tests of ${project}`,
     command: tool('vitest', 'run', '--project', project, '--tagsFilter=long', '--reporter=dot'),
     fix: `npx vitest run --project ${project} -t NAME runs one`,
+    limitMs: 1_200_000,
   })),
   {
     name: 'kits on devices',
@@ -162,5 +160,30 @@ export const steps = (published) => [
   },
   ...UNDER_FAULTS,
   COVERAGE,
-  ...NATIVE_CORE,
 ];
+
+/** Steps that keep compilers busy, and do not mind when. */
+export const compilerSteps = [
+  ...COMPILE_MATRIX,
+  {
+    name: 'bundle',
+    command: node('tools/bundle.mjs', '--out', '.bootstrap/bundle.tar.gz'),
+    fix: 'BUNDLE-2: find what has grown, with tar -tvf .bootstrap/bundle.tar.gz',
+    skip: () => (`${process.platform}-${process.arch}` === 'linux-x64' ? undefined : 'linux-x64'),
+  },
+  ...CORES.map(({ build, title, skip }) => ({
+    name: `${title}: build`,
+    command: inNative(`build:core:${build}`),
+    fix: 'correct what the compiler names',
+    skip,
+  })),
+];
+
+/** When all others are done: some of these tests measure times. */
+export const lastSteps = CORES.map(({ build, title, skip }) => ({
+  name: title,
+  command: inNative(`test:core:${build}`),
+  fix: 'native/README.md says how to run one test alone',
+  skip,
+  limitMs: 900_000,
+}));

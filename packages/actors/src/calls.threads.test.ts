@@ -1,3 +1,4 @@
+/** @module-tag long */
 import { child, createActorSystem, supervisor, template } from '@ganglion/actors';
 import type { ActorSystem } from '@ganglion/actors';
 import { afterEach, expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+/** @module-tag long */
 import { createActorSystem } from '@ganglion/actors';
 import type { ActorSystem, SystemEvent } from '@ganglion/actors';
 import { afterEach, expect, test } from 'vitest';

@@ -1,4 +1,7 @@
-/** The static pools at their default sizes, to the last of each. */
+/**
+ * The static pools at their default sizes, to the last of each.
+ * @module-tag long
+ */
 import { execFile } from 'node:child_process';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';

@@ -2,6 +2,7 @@
  * Mail and notices between threads under every interleaving (ACTORS-P1): the shipped Mailboxes,
  * Notices, Lives and Scheduler run over instrumented words. Slots are dealt out beforehand, so that
  * the schedules are the mailboxes' own; the pool has explorations of its own.
+ * @module-tag long
  */
 import {
   createIndexQueue,

@@ -1,6 +1,7 @@
 /**
  * The names under every interleaving (ACTORS-P1), with deaths: the shipped table over instrumented
  * words. All names share one bucket, and there are few elements, so that threads meet.
+ * @module-tag long
  */
 import { planRegion } from '@ganglion/memory';
 import { explore } from '@ganglion/memory/testing';

@@ -1,4 +1,7 @@
-/** Names on real threads: registered on one, found, awaited and freed on others. */
+/**
+ * Names on real threads: registered on one, found, awaited and freed on others.
+ * @module-tag long
+ */
 import { child, createActorSystem, supervisor } from '@ganglion/actors';
 import type { ActorRef, ActorSystem } from '@ganglion/actors';
 import { afterEach, expect, test } from 'vitest';

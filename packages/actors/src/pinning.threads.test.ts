@@ -1,4 +1,7 @@
-/** Pinning on real threads: each worker binds its own, and so does its successor. */
+/**
+ * Pinning on real threads: each worker binds its own, and so does its successor.
+ * @module-tag long
+ */
 import { createActorSystem, describeEvent, pinning } from '@ganglion/actors';
 import type { ActorPinning, ActorSystem, ActorSystemOptions, SystemEvent } from '@ganglion/actors';
 import { killWorker } from '@ganglion/actors/testing';

@@ -1,4 +1,7 @@
-/** Schedulers from outside on real threads: imported by every worker, and watched. */
+/**
+ * Schedulers from outside on real threads: imported by every worker, and watched.
+ * @module-tag long
+ */
 import { createActorSystem, describeEvent } from '@ganglion/actors';
 import type { ActorScheduler, ActorSystem, SystemEvent } from '@ganglion/actors';
 import { afterEach, expect, test } from 'vitest';

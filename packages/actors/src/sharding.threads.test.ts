@@ -1,4 +1,7 @@
-/** Sharded actors of systems with threads, while one more node joins and another leaves. */
+/**
+ * Sharded actors of systems with threads, while one more node joins and another leaves.
+ * @module-tag long
+ */
 import { createActorSystem } from '@ganglion/actors';
 import type { ActorSystem, Sharded } from '@ganglion/actors';
 import { afterAll, expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+/** @module-tag long */
 import { child, createActorSystem, supervisor, template } from '@ganglion/actors';
 import type { ActorSystem, SystemEvent } from '@ganglion/actors';
 import { nodeClock } from '@ganglion/runtime';
@@ -126,7 +127,6 @@ describe('a worker that dies', () => {
   });
 
   test('ACTORS-W2: ten deaths, 10,000 children on the worker: the tree stands', {
-    tags: 'long',
   }, async () => {
     await start(LONG_MS);
     const tree = await system.supervise('Tree', supervisor({

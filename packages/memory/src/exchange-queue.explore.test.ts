@@ -1,6 +1,7 @@
 /**
  * Queues of many ends under every interleaving (ACTORS-P1). Values are 1, 2 … of producer 0 and 11,
  * 12 … of producer 1. Checks use assert, which costs a tenth of expect: they run for each schedule.
+ * @module-tag long
  */
 import assert from 'node:assert/strict';
 import { describe, expect, it } from 'vitest';

@@ -86,8 +86,9 @@ const CASES: readonly Case[] = [
 ];
 
 for (const [at, [suite, name, metrics, check]] of CASES.entries()) {
-  // `npm test` has the first case of each suite.
-  const tags = CASES[at - 1]?.[0] === suite ? ['long'] : [];
+  // `npm test` has the first case of each suite that starts few processes and trains nothing.
+  const isLong = CASES[at - 1]?.[0] === suite || suite === 'remote' || suite === 'train';
+  const tags = isLong ? ['long'] : [];
   test(`${suite}/${name} completes its work and prints JSON lines only`, { tags }, () => {
     const { status, out, err } = bench(
       suite, '--case', name, '--size', 'small', '--peer', 'none', '--samples', '2', '--json',
@@ -121,7 +122,8 @@ test.for([
   ['gemm-opencl', 1],
   ['gemm-vulkan', 1],
   ['operations-opencl', 27],
-] as const)('kernels/%s has the bits of cpu, which is its peer', ([name, metrics], { skip }) => {
+] as const)('kernels/%s has the bits of its peer, cpu', { tags: 'long' }, (row, { skip }) => {
+  const [name, metrics] = row;
   const { status, out, err } = bench(
     'kernels', '--case', name, '--size', 'small', '--samples', '1', '--json',
   );

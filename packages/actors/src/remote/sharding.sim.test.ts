@@ -3,6 +3,7 @@
  * thread or link at a time. The account holds whatever happened: per pair in order, each message
  * handled once or returned, no turn of an actor after another of its key has started (ACTORS-W4,
  * CLUSTER-C6).
+ * @module-tag long
  */
 import { seededRandom } from '@ganglion/runtime';
 import type { Random } from '@ganglion/runtime/contract';

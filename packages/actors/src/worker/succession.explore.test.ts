@@ -1,6 +1,7 @@
 /**
  * A worker that dies at each of its accesses to the shared memory, one after the other, and its
  * successor, which may die as well (ACTORS-P1, -W1, -W4).
+ * @module-tag long
  */
 import { seededRandom } from '@ganglion/runtime';
 import { describe, expect, test } from 'vitest';
@@ -605,7 +606,7 @@ function relating(): DeathScenario {
   };
 }
 
-describe('a worker that dies at any access', { tags: 'long', timeout: 120_000 }, () => {
+describe('a worker that dies at any access', { timeout: 120_000 }, () => {
   test('ACTORS-W1, -W4: mail of three threads is handled once, in order', async () =>
     expect(await dieEverywhere(relaying)).toBeGreaterThan(500));
 

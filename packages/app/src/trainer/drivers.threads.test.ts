@@ -1,3 +1,4 @@
+/** @module-tag long */
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createRequire } from 'node:module';
@@ -55,7 +56,6 @@ async function run(
 
 it.for(['opencl', 'vulkan'] as const)(
   'NUMERICS-N6: two contexts of %s give the bits of the native kernels',
-  { tags: 'long' },
   async (device, { skip }) => {
     if (!await hasDevice(device)) return skip('no such device');
     const { result, events } = await run({ name: device, device, workers: 2 });
@@ -91,7 +91,6 @@ function fakesOf(platform: string): string | undefined {
 
 it.for(['cuda', 'rocm'] as const)(
   'NUMERICS-N6, LOSS-2: a fake %s, of which a kernel fails, gives the bits of native kernels',
-  { tags: 'long' },
   async (device, { skip }) => {
     const folder = fakesOf(device);
     if (folder === undefined) return skip('no fakes: build the addon on Linux');
@@ -111,7 +110,7 @@ it.for(['cuda', 'rocm'] as const)(
 
 it.for(['cpu', 'cuda'] as const)(
   'NUMERICS-N3: a GPT in bf16 has one hash on %s, in two runs and for 1 and 2 workers',
-  { tags: 'long', timeout: 300_000 },
+  { timeout: 300_000 },
   async (device, { skip }) => {
     const folder = fakesOf('cuda');
     if (folder === undefined) return skip('no fakes: build the addon on Linux');

@@ -47,7 +47,7 @@ async function refusal(options: TrainOptions, script: URL = SMALL): Promise<AppE
   throw new Error('it was not refused', { cause: error });
 }
 
-describe('a supervised run', () => {
+describe('a supervised run', { tags: 'long' }, () => {
   it('NUMERICS-N3: gives a GPT the bits of the run without actors, on two workers', async () => {
     const { tinyGpt } = (await import(GPT.href)) as typeof import('../fixtures/tiny-gpt.js');
     const kills = [{ child: 'Model/layers/residual-1', atStep: 20 }];
@@ -73,7 +73,7 @@ describe('a supervised run', () => {
     expect(expected.accuracy).toBeGreaterThan(0.6);
   });
 
-  it('NUMERICS-N4: gives the same bits on two and on three workers', { tags: 'long' }, async () => {
+  it('NUMERICS-N4: gives the same bits on two and on three workers', async () => {
     for (const workers of [2, 3]) {
       const watched = await run({ workers, name: `workers-${workers}` });
       expect(hashOf(watched)).toBe(expected.weightsHash);
@@ -108,7 +108,7 @@ describe('a supervised run', () => {
     expect(linked).toBeGreaterThanOrEqual(2);
   });
 
-  it('NUMERICS-N4: logs the same steps and losses in every run', { tags: 'long' }, async () => {
+  it('NUMERICS-N4: logs the same steps and losses in every run', async () => {
     const steps = Array.from({ length: STEPS / 10 }, (_, line) => 10 * (line + 1));
     const lines = steps.map((step) => [
       step, expected.losses.slice(step - 10, step).reduce((sum, loss) => sum + loss, 0) / 10,

@@ -4,8 +4,8 @@ import { operationCases } from '../testing/index.js';
 import { kernelBackends } from '../fixtures/kernel-backends.js';
 import { runKitCase, shortKit } from '../fixtures/kit-case.js';
 
-// Kernels of rocm are those of cuda.
-const factories = (await kernelBackends()).filter(([name]) => name !== 'rocm');
+// Kernels of rocm are those of cuda, and PoCL compiles for a minute: the whole kit has both.
+const factories = (await kernelBackends()).filter(([name]) => !['rocm', 'opencl'].includes(name));
 
 describe.each(factories)('%s', (_name, factory) => {
   it.for(shortKit())('$name', (one, { skip }) => {

@@ -1,3 +1,4 @@
+/** @module-tag long */
 import { nodeThreads } from '@ganglion/runtime';
 import { describe, expect, it } from 'vitest';
 import { dawnBackend } from '../fixtures/dawn-backend.js';

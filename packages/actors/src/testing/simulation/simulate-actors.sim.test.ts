@@ -1,4 +1,7 @@
-/** Whole clusters with actors, sound ones and ones that are broken on purpose. */
+/**
+ * Whole clusters with actors, sound ones and ones that are broken on purpose.
+ * @module-tag long
+ */
 import { expect, test } from 'vitest';
 import type { ClusterSeat } from '../../contract/cluster.js';
 import { simulateActors } from './simulate-actors.js';

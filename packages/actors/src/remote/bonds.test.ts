@@ -44,11 +44,12 @@ export const Brief = actor(import.meta.url, 'Brief', {
 export const Witness = actor(import.meta.url, 'Witness', {
   init: (): string[] => [],
   messages: {
-    link: Other, monitor: Other, poke: { other: ref<typeof Brief>() },
+    link: Other, unlink: Other, monitor: Other, poke: { other: ref<typeof Brief>() },
     heard: reply(value<string[]>()),
   },
   receive: {
     link: (self, { other }) => self.link(other),
+    unlink: (self, { other }) => void self.unlink(other),
     monitor: (self, { other }) => void self.monitor(other),
     poke: (_self, { other }) => other.tell.add(),
     heard: (self, message) => message.reply(self.state),
@@ -147,6 +148,20 @@ test('BOND-3: refused links give their records back, and crash who has no handle
   await nodes.settle();
   expect(await settled(nodes, witness.ask.heard()))
     .toEqual([...Array<string>(3 * RELATIONS).fill('exited linkRefused'), 'down crashed']);
+});
+
+test('BOND-1: of links through two references to one actor, one stays', async () => {
+  const { nodes, a, b } = cluster();
+  b.main.names.register('x', (await settled(nodes, b.supervise('T', SUPERVISED))).ref('x'));
+  const witness = a.spawn(0, Witness);
+  const [first, second] = [a.actorOn('b', 'x', Brief), a.actorOn('b', 'x', Brief)];
+  for (const other of [first, second]) witness.tell.link({ other });
+  await nodes.settle();
+  witness.tell.unlink({ other: first });
+  await nodes.settle();
+  second.tell.fail();
+  await nodes.settle();
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['exited crashed']);
 });
 
 test('BOND-1: a link holds through a name that a node gave to an actor of another', async () => {

@@ -59,8 +59,12 @@ export class Bonds {
     }
     for (const [key, id] of linked)
       if (!known.has(key) && !this.#tell(FrameKind.link, standIn, id, NO_EXIT)) linked.delete(key);
-    for (const [key, id] of known)
-      if (!linked.has(key)) this.#tell(FrameKind.unlink, standIn, id, NO_EXIT);
+    // The other node has one link for all that stand for its actor here.
+    const others = standIn.peer.standInsOf(standIn.actor).filter((other) => other !== standIn);
+    for (const [key, id] of known) {
+      const stays = linked.has(key) || others.some((other) => this.#known.get(other)?.has(key));
+      if (!stays) this.#tell(FrameKind.unlink, standIn, id, NO_EXIT);
+    }
     if (linked.size > 0) this.#known.set(standIn, linked);
     else this.#known.delete(standIn);
   }

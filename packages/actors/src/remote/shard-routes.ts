@@ -29,6 +29,8 @@ export interface ShardRoutesParts {
   readonly thread: ActorThread;
   readonly standIns: StandIns;
   readonly requests: Requests;
+  /** The actor of a stand-in has ended, and another will be found. */
+  readonly unbind: (standIn: StandIn, exit: ToldExit) => void;
 }
 
 /** Who has a shard. */
@@ -94,7 +96,7 @@ export class ShardRoutes {
       return false;
     }
     const hasRun = standIn.actor !== undefined;
-    if (hasRun) this.#parts.standIns.unbind(standIn, exit);
+    if (hasRun) this.#parts.unbind(standIn, exit);
     if (hasRun && exit.reason !== 'noActor') this.look(standIn);
     else this.#parts.thread.timers.after(RETRY_MS, () => this.look(standIn));
     return true;
@@ -109,7 +111,7 @@ export class ShardRoutes {
     route.holder = { peer, epoch: number, isOpen: true };
     for (const { standIns } of route.targets.values()) for (const standIn of standIns) {
       const isAsked = this.#asked.delete(standIn);
-      if (standIn.actor !== undefined) this.#parts.standIns.unbind(standIn, exit);
+      if (standIn.actor !== undefined) this.#parts.unbind(standIn, exit);
       else if (isAsked) this.#parts.requests.forget(standIn);
       this.look(standIn);
     }

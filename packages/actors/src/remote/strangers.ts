@@ -53,6 +53,10 @@ export class Strangers {
       found(standIn, actor);
       return;
     }
+    if (peers.isGone(actor.high >>> 16)) {
+      end(standIn, missing('nodeLost', 'its node is gone'));
+      return;
+    }
     this.#waiting.set(standIn, actor);
     if (!this.#byActor.has(textOf(actor))) this.#byActor.set(textOf(actor), standIn);
     thread.timers.after(thread.askTimeoutMs, () => {

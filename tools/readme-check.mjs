@@ -1,6 +1,7 @@
 /**
  * Documents: marked examples equal their files, other TypeScript blocks compile against the built
- * packages, links lead somewhere. `--write` puts the files into the documents.
+ * packages (`npm run build`), links lead somewhere.
+ * `--write` puts the files into the documents.
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { inRoot, root } from './bootstrap/paths.mjs';

@@ -21,6 +21,9 @@ if(CMAKE_SYSTEM_NAME STREQUAL Linux AND NOT CMAKE_CROSSCOMPILING)
   add_test(NAME cuda_driver_test COMMAND cuda_driver_test)
 endif()
 
+# These measure how late a thread is.
+set_tests_properties(cpu_pieces_test thread_lanes_test PROPERTIES RUN_SERIAL ON)
+
 # One test asks for more memory than there is and wants the refusal.
 set_tests_properties(cpu_program_test PROPERTIES
   ENVIRONMENT ASAN_OPTIONS=allocator_may_return_null=1)

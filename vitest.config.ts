@@ -28,7 +28,7 @@ const UNIT = {
 };
 
 /** Unit tests that change their process: the addon's state, environment, globals or modules. */
-const ALONE = [
+const ISOLATED = [
   'native/src/**/*.test.ts',
   '{packages/app,examples/custom-kernel}/src/**/*.test.ts',
   'packages/gpu/src/{cpu,device,collectives,dawn}/*.test.ts',
@@ -52,9 +52,9 @@ export default defineConfig({
       {
         ssr: SOURCE,
         // A process and its imports take longer than most of these files.
-        test: { ...UNIT, name: 'unit', exclude: [...UNIT.exclude, ...ALONE], isolate: false },
+        test: { ...UNIT, name: 'unit', exclude: [...UNIT.exclude, ...ISOLATED], isolate: false },
       },
-      { ssr: SOURCE, test: { ...UNIT, name: 'unit alone', include: ALONE } },
+      { ssr: SOURCE, test: { ...UNIT, name: 'isolated', include: ISOLATED } },
       {
         test: {
           name: 'threads',

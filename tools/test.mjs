@@ -36,8 +36,7 @@ function runSuite({ project }, limitMs) {
   mkdirSync(join(root, '.bootstrap'), { recursive: true });
   rmSync(file, { force: true });
   const begin = Date.now();
-  const args = ['node_modules/vitest/vitest.mjs', 'run', '--project', `${project}*`];
-  args.push('--passWithNoTests');
+  const args = ['node_modules/vitest/vitest.mjs', 'run', '--project', project, '--passWithNoTests'];
   if (PROJECTS_WITH_LONG.includes(project)) args.push('--tagsFilter=!long');
   args.push('--reporter=dot', '--reporter=./tools/test/reporter.mjs');
   const colour = process.stdout.isTTY ? {} : { NO_COLOR: '1', FORCE_COLOR: undefined };

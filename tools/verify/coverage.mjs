@@ -20,7 +20,7 @@ function runTests() {
   run('cmake', ['--build', BUILD, '--target', 'coverage', '--parallel', '2']);
   for (const counts of objects('.gcda')) rmSync(counts);
   const preload = new URL('./coverage-preload.mjs', import.meta.url);
-  const tests = ['run', '--project', 'unit alone', 'native/src/cuda', 'native/src/nccl'];
+  const tests = ['run', '--project', 'isolated', 'native/src/cuda', 'native/src/nccl'];
   const env = { ...process.env, NODE_OPTIONS: `--import ${preload.href}` };
   run(process.execPath, ['node_modules/.bin/vitest', ...tests], { env });
 }

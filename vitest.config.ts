@@ -35,7 +35,7 @@ const ISOLATED = [
   'packages/gpu/src/{views-in-place,lowering/attention}.test.ts',
   'packages/actors/src/devices/*.test.ts',
   'packages/memory/src/word-atomics.test.ts',
-  'packages/runtime/src/{timers,codec/plain-javascript,storage/files}.test.ts',
+  'packages/runtime/src/{timers,codec/parts,codec/plain-javascript,storage/files}.test.ts',
 ];
 
 /**

@@ -35,6 +35,8 @@ const ISOLATED = [
   'packages/gpu/src/{views-in-place,lowering/attention}.test.ts',
   'packages/actors/src/devices/*.test.ts',
   'packages/memory/src/word-atomics.test.ts',
+  // Several times slower in a process that others have used.
+  'packages/{memory/src/slot-pool,runtime/src/transport/frames}.test.ts',
   'packages/runtime/src/{timers,codec/parts,codec/plain-javascript,storage/files}.test.ts',
 ];
 

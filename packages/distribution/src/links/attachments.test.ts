@@ -95,14 +95,16 @@ describe('attachments', () => {
 
   it('LINK-1: arrive once, though connections close on the way, and leave no berth', async () => {
     const { a, told, berths, connections } = await pairScene(tcpTransport(), 'tcp://127.0.0.1:0');
-    for (let n = 0; n < 10; n += 1) {
+    let n = 0;
+    // One may arrive whole within a turn, and then closes nothing.
+    for (; n < 10 || (connections.length <= 5 && n < 100); n += 1) {
       a.send('b', Uint8Array.of(n), shared(5_000_000, n));
       while (berths.size === 0 && told.length <= n) await eventLoopTurn();
       if (told.length <= n) connections.at(-1)?.close();
       while (told.length <= n) await eventLoopTurn();
     }
     expect(connections.length).toBeGreaterThan(5);
-    expect(told).toEqual(Array.from({ length: 10 }, () => '1 with 5000000 true in berth'));
+    expect(told).toEqual(Array.from({ length: n }, () => '1 with 5000000 true in berth'));
     while (berths.size > 0) await eventLoopTurn();
   }, 30_000);
 

@@ -27,7 +27,7 @@ const UNIT = {
   testTimeout: 30_000,
 };
 
-/** Unit tests that change their process: the addon's state, environment, globals or modules. */
+/** Unit tests that change or measure their process: addon, environment, globals, memory. */
 const ISOLATED = [
   'native/src/**/*.test.ts',
   '{packages/app,examples/custom-kernel}/src/**/*.test.ts',
@@ -36,8 +36,9 @@ const ISOLATED = [
   'packages/actors/src/devices/*.test.ts',
   'packages/memory/src/word-atomics.test.ts',
   // Several times slower in a process that others have used.
-  'packages/{memory/src/slot-pool,runtime/src/transport/frames}.test.ts',
-  'packages/runtime/src/{timers,codec/parts,codec/plain-javascript,storage/files}.test.ts',
+  'packages/memory/src/slot-pool.test.ts',
+  'packages/runtime/src/**/*.test.ts',
+  'tools/**/*.test.{ts,mjs}',
 ];
 
 /**

@@ -11,8 +11,8 @@ export const PROJECTS_WITH_LONG = Object.freeze(['simulation', 'threads', 'proce
 
 /** `project` is a vitest project of vitest.config.ts. */
 export const suites = Object.freeze([
-  { project: 'unit', title: 'unit', budgetMs: minutes(1.5) },
-  { project: 'isolated', title: 'unit, isolated', budgetMs: minutes(1) },
+  { project: 'unit', title: 'unit', budgetMs: minutes(1) },
+  { project: 'isolated', title: 'unit, isolated', budgetMs: minutes(1.5) },
   { project: 'threads', title: 'threads, devices', budgetMs: minutes(4) },
   { project: 'simulation', title: 'simulation', budgetMs: minutes(3) },
   { project: 'kits', title: 'GPU kits', budgetMs: minutes(1) },

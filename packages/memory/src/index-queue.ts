@@ -27,7 +27,9 @@
  */
 import assert from 'node:assert/strict';
 import { MemoryError } from './errors.js';
+import { compileRoutines } from './routines/routines.js';
 import { atomicsOf } from './word-atomics.js';
+import type { WordAtomics } from './word-atomics.js';
 
 /** What `take` returns when the queue is empty. */
 export const INDEX_NONE = -1;
@@ -40,6 +42,54 @@ const HEAD = 0;
 const TAIL = LINE_WORDS;
 const CELLS = 2 * LINE_WORDS;
 const FULL = 1 << 31;
+
+/** Declares the cell at the position in word `end`. Its round is its bits above `mask`. */
+const cellAt = (end: number): string => `const at = words[queue + ${end}];
+  const cell = queue + (at & mask) + ${CELLS};
+  const rounds = mask ^ ${~FULL};
+  const empty = at & rounds;
+  const seen = words[cell];
+  const state = seen & (mask ^ -1);`;
+
+const advance = (end: number): string =>
+  `atomics.compareExchange(queue + ${end}, at, (at + 1) | 0);`;
+
+const ROUTINES = `
+  function put(queue, mask, index) {
+    while (0 === 0) {
+      ${cellAt(TAIL)}
+      if (seen === empty) {
+        if (atomics.compareExchange(cell, empty, ${FULL} | empty | index) === empty) {
+          ${advance(TAIL)}
+          return 1;
+        }
+      } else if (state === (${FULL} | ((at - mask - 1) & rounds))) {
+        if (atomics.load(queue + ${TAIL}) === at && atomics.load(cell) === seen) return 0;
+      } else ${advance(TAIL)}
+    }
+  }
+  function take(queue, mask) {
+    while (0 === 0) {
+      ${cellAt(HEAD)}
+      if (seen === empty) {
+        if (atomics.load(queue + ${HEAD}) === at && atomics.load(cell) === empty)
+          return ${INDEX_NONE};
+      } else if (state === (${FULL} | empty)) {
+        if (atomics.compareExchange(cell, seen, (at + mask + 1) & rounds) === seen) {
+          ${advance(HEAD)}
+          return seen & mask;
+        }
+      } else ${advance(HEAD)}
+    }
+  }`;
+
+/** Of the queue at word `queue`, whose capacity is `mask` + 1. `put` returns 0 if it is full. */
+interface QueueRoutines {
+  put(queue: number, mask: number, index: number): number;
+  take(queue: number, mask: number): number;
+}
+
+const bound = new WeakMap<Int32Array, QueueRoutines>();
 
 /** Where a queue lies. */
 export interface IndexQueueLayout {
@@ -80,7 +130,7 @@ export function indexQueueWords(capacity: number): number {
  * two in [2, 2^26].
  */
 export function createIndexQueue(words: Int32Array, layout: IndexQueueLayout): IndexQueue {
-  const { word, capacity } = layout;
+  const { capacity } = layout;
   if (!(capacity >= 2) || !Number.isInteger(Math.log2(capacity))) {
     throw new MemoryError('MEMORY_OPTION_INVALID',
       `an index queue's capacity is ${capacity}, must be a power of two from 2`);
@@ -89,59 +139,37 @@ export function createIndexQueue(words: Int32Array, layout: IndexQueueLayout): I
     throw new MemoryError('MEMORY_LIMIT',
       `an index queue's capacity is ${capacity}, the limit is ${INDEX_QUEUE_CAPACITY_MAX}`);
   }
-  const atomics = atomicsOf(words);
-  const head = word + HEAD;
-  const tail = word + TAIL;
-  const cells = word + CELLS;
-  const mask = capacity - 1;
+  const routines = bound.get(words) ?? compileRoutines<QueueRoutines>(ROUTINES, { words });
+  bound.set(words, routines);
+  return new Ring(routines, atomicsOf(words), layout);
+}
 
-  // A position's round is its bits above `mask`, without the sign bit, which says full.
-  const emptyAt = (position: number): number => position & ~mask & ~FULL;
+/** A class, because V8 knows nothing of what the closures of several queues enclose. */
+class Ring implements IndexQueue {
+  readonly capacity: number;
+  private readonly word: number;
+  private readonly routines: QueueRoutines;
+  private readonly atomics: WordAtomics;
 
-  return Object.freeze({
-    capacity,
-    put(index: number): boolean {
-      if (!(index >= 0 && index < capacity))
-        assert.fail('an index is below the capacity of its queue');
-      for (;;) {
-        const at = words[tail];
-        const cell = cells + (at & mask);
-        const empty = emptyAt(at);
-        const seen = words[cell];
-        if (seen === empty) {
-          if (atomics.compareExchange(cell, empty, FULL | empty | index) === empty) {
-            atomics.compareExchange(tail, at, (at + 1) | 0);
-            return true;
-          }
-        } else if ((seen & ~mask) === (FULL | emptyAt(at - capacity))) {
-          if (atomics.load(tail) === at && atomics.load(cell) === seen) return false;
-        } else {
-          atomics.compareExchange(tail, at, (at + 1) | 0);
-        }
-      }
-    },
-    take(): number {
-      for (;;) {
-        const at = words[head];
-        const cell = cells + (at & mask);
-        const empty = emptyAt(at);
-        const seen = words[cell];
-        if (seen === empty) {
-          if (atomics.load(head) === at && atomics.load(cell) === empty)
-            return INDEX_NONE;
-        } else if ((seen & ~mask) === (FULL | empty)) {
-          const next = emptyAt(at + capacity);
-          if (atomics.compareExchange(cell, seen, next) === seen) {
-            atomics.compareExchange(head, at, (at + 1) | 0);
-            return seen & mask;
-          }
-        } else {
-          atomics.compareExchange(head, at, (at + 1) | 0);
-        }
-      }
-    },
-    count(): number {
-      return Math.max(0, (atomics.load(tail) - atomics.load(head)) | 0);
-    },
-  });
+  constructor(routines: QueueRoutines, atomics: WordAtomics, { word, capacity }: IndexQueueLayout) {
+    this.capacity = capacity;
+    this.word = word;
+    this.routines = routines;
+    this.atomics = atomics;
+  }
+
+  put(index: number): boolean {
+    if (!(index >= 0 && index < this.capacity))
+      assert.fail('an index is below the capacity of its queue');
+    return this.routines.put(this.word, this.capacity - 1, index) === 1;
+  }
+
+  take(): number {
+    return this.routines.take(this.word, this.capacity - 1);
+  }
+
+  count(): number {
+    const { atomics, word } = this;
+    return Math.max(0, (atomics.load(word + TAIL) - atomics.load(word + HEAD)) | 0);
+  }
 }

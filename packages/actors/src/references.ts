@@ -77,7 +77,8 @@ export class References {
   read(slot: number): unknown {
     const { values } = this;
     const value = slot < values.length ? values[slot] : ABSENT;
-    if (value === ABSENT) {
+    // The type first: to compare values of any type is a call.
+    if (typeof value === 'symbol' && value === ABSENT) {
       throw new ActorsError(
         'ACTORS_VALUE_INVALID',
         'a value by reference is not on the thread that handles its message',

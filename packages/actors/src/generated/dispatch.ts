@@ -11,7 +11,8 @@
  */
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
-import { SERIES } from '../phases.js';
+import { BY_REFERENCE, SERIES } from '../phases.js';
+import type { References } from '../references.js';
 import type { GeneratedMemory } from './compile.js';
 import { giveCredit } from './lists.js';
 import { blockOf, giveSlot, own, slotIn, slotWord } from './places.js';
@@ -20,8 +21,8 @@ import type { FieldsViewObject } from './views.js';
 
 /** What dispatch needs of its thread. */
 export interface DispatchScope extends GeneratedMemory {
-  /** Says whether views expire (VIEW-1). */
-  readonly references: { readonly isChecked: boolean };
+  /** `isChecked` says whether views expire (VIEW-1). */
+  readonly references: Pick<References, 'isChecked' | 'read' | 'drop'>;
   readonly mail: Mailboxes;
   /** By behaviour; undefined where it is not imported. */
   readonly programs: readonly unknown[];
@@ -79,13 +80,18 @@ const slot = MessageSlot.plain;
 const { mailboxHead, mailboxTail, behaviour } = ActorBlock.plain;
 /** What a payload costs (ACTORS-S3). Fields are too few bytes to cost anything. */
 const CHARGE = `reductions -= words[at + ${slot.payloadBytes}] >> ${REDUCTION_SHIFT};`;
+/** Without its value a message by reference is no more than a slot. */
+const DROP_REFERENCE = `if ((header & ${~KIND_MASK}) === ${BY_REFERENCE}) {
+  references.drop(slot);
+  header = 0;
+}`;
 
 /** The names that `dispatchOf` uses, beside those of its turn and of its messages. */
 export function dispatchNames(scope: DispatchScope): Readonly<Record<string, unknown>> {
   // Ids, two words each, of actors whose behaviours were found imported; by their low bits.
   const known = new Int32Array(2 * KNOWN_ACTORS);
-  const { mail, programs } = scope;
-  return { mail, own: mail.own, slots: mail.slots, scope, programs, isHeld, known };
+  const { mail, programs, references } = scope;
+  return { mail, own: mail.own, slots: mail.slots, scope, programs, references, isHeld, known };
 }
 
 /** The handler and the class of views of each message. */
@@ -132,6 +138,7 @@ export function dispatchOf(
         ${cases.join('\n')}
         default: ${CHARGE} scope.returned(self, slot);
       }
+      ${messages.some(({ isValue }) => isValue) ? DROP_REFERENCE : ''}
       if (header > ${KIND_MASK}) scope.finish(slot);
       else {
         words[at + ${slot.toLow}] = 0;
@@ -161,7 +168,7 @@ export function handleOf(
   return `const view = kept.view${n};
     view.at = payload;
     ${refs.map((offset) => requireOf(scope.mail, offset)).join(' ')}
-    ${isValue ? `${CHARGE} view.value = scope.readValue(slot, ${isLent});` : ''}
+    ${isValue ? valueOf(isLent) : ''}
     ${isReply ? replyCall(n, nowhere) : `const result = handler${n}(self, view);`}
     if (result !== undefined && isHeld(result)) {
       kept.view${n} = new View${n}();
@@ -169,6 +176,15 @@ export function handleOf(
     }
     ${isReply ? closeCall(n) : ''}
     ${isReply || isChecked ? `view.at = ${nowhere};` : ''}`;
+}
+
+function valueOf(isLent: boolean): string {
+  return `if ((words[at + ${slot.message}] & ${BY_REFERENCE}) !== 0)
+      view.value = references.read(slot);
+    else {
+      ${CHARGE}
+      view.value = scope.readValue(slot, ${isLent});
+    }`;
 }
 
 /**

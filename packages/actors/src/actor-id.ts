@@ -4,10 +4,14 @@
  */
 import type { ActorId } from './contract/ref.js';
 
-const INDEX_BITS = 20;
+/** Bits of the low word for the index. */
+export const INDEX_BITS = 20;
 const INDEX_MASK = (1 << INDEX_BITS) - 1;
-const GENERATION_LOW_BITS = 12;
+/** Bits of the generation in the low word. */
+export const GENERATION_LOW_BITS = 12;
 const GENERATION_LOW_MASK = (1 << GENERATION_LOW_BITS) - 1;
+/** Where the node begins in the high word. */
+export const NODE_SHIFT = 16;
 
 /** The index of an id's low word. */
 export function indexOfId(low: number): number {
@@ -26,10 +30,11 @@ export function idLow(index: number, generation: number): number {
 
 /** The high word, as a signed 32-bit number. */
 export function idHigh(generation: number, node: number): number {
-  return (generation >>> GENERATION_LOW_BITS) | (node << 16);
+  return (generation >>> GENERATION_LOW_BITS) | (node << NODE_SHIFT);
 }
 
 /** The id for people. */
 export function actorId(low: number, high: number): ActorId {
-  return { node: high >>> 16, index: indexOfId(low), generation: generationOfId(low, high) };
+  const node = high >>> NODE_SHIFT;
+  return { node, index: indexOfId(low), generation: generationOfId(low, high) };
 }

@@ -22,8 +22,11 @@ import { MAX_SYSTEM_ACTORS } from './limits.js';
  * quarter more CPU time than with 512.
  */
 export const REUSE_DELAY = 128;
-/** Indices that wait in another thread's queue before one is taken: more than that one needs. */
-export const SURPLUS = 2_048;
+/**
+ * Indices that wait in another thread's queue before one is taken: more than that one needs. Few
+ * as well, for a thread goes through all blocks of its queue.
+ */
+export const SURPLUS = 256;
 /** Indices that are taken between two looks at how many wait. */
 const TAKES_PER_LOOK = 64;
 /** More workers share queues: each has room for every index. */

@@ -2,26 +2,20 @@
  * The end of an actor for good: its id, names, relations and mail, and the return of its block.
  * Runs on its owner's thread. What comes before that, of an actor that runs, is in worker/lives.ts.
  */
-import { generationOfId } from './actor-id.js';
+import { indexOfId } from './actor-id.js';
 import type { ExitReason } from './contract/behaviour.js';
 import { textOf } from './errors.js';
 import { ActorBlock } from './layouts.js';
-import { freshSignals } from './notices.js';
-import { Phase } from './phases.js';
 import { refuseRequest } from './reply.js';
-import { nextId } from './spawn.js';
+import type { IdWords } from './spawn.js';
 import type { ActorThread } from './thread.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
 // Read once: a struct's tables are slow objects in V8, too slow for each end.
 const {
   argsBlock: ARGS_BLOCK, behaviour: BEHAVIOUR, heapBlock: HEAP_BLOCK, mailboxHead: HEAD,
-  scheduled: SCHEDULED,
 } = ActorBlock.plain;
-const {
-  exitDetail: EXIT_DETAIL, heir: HEIR, idHigh: ID_HIGH, idLow: ID_LOW, owner: OWNER, phase: PHASE,
-  signals: SIGNALS,
-} = ActorBlock.word;
+const { exitDetail: EXIT_DETAIL, idHigh: ID_HIGH, idLow: ID_LOW } = ActorBlock.word;
 
 /**
  * Ends an actor for good. `idLow` is stored and the mailbox closed atomically: who reaches the
@@ -31,39 +25,40 @@ const {
  */
 export type FinalEnd = (index: number, reason: ExitReason, error: unknown, exit?: number) => void;
 
-/** One thread's. A closure, so that the memory is a constant of its code. */
+/** One thread's. A closure, so that the memory is a constant of its code. See BlockRoutines. */
 export function createFinalEnd(thread: ActorThread): FinalEnd {
-  const { words, mail, memory, programs, relations } = thread;
-  const nameHints = memory.region.plan.sections.nameHints.word;
+  const { words, mail: { blocks, posts }, memory: { indices }, programs } = thread;
   return (index, reason, error, exit = 0) => {
-    const block = mail.blocks + index * BLOCK_WORDS;
-    const id = { low: words[block + ID_LOW], high: words[block + ID_HIGH] };
-    const next = nextId(index, id.low, id.high);
-    words[block + PHASE] = Phase.free;
-    // The high word first: whoever finds the two torn and takes the next id meets no earlier one.
-    words[block + ID_HIGH] = next.high;
-    mail.atomics.store(block + ID_LOW, next.low);
-    words[block + SIGNALS] = freshSignals(next.low, next.high);
-    if (words[nameHints + index] !== 0) thread.names.ended(index);
-    relations.exits.ended(id, exit);
-    if (programs[words[block + BEHAVIOUR]]?.drops === true) thread.dropped.clear(index);
-    mail.close(block);
-    // MAILBOX-5
-    while (words[block + HEAD] !== 0) {
-      const text = failureText(reason, error);
-      refuseRequest(thread, mail.take(block), 'ACTORS_EXITED', text, 'waiting');
+    const block = blocks + index * BLOCK_WORDS;
+    const low = words[block + ID_LOW];
+    const high = words[block + ID_HIGH];
+    const next = posts.retire(index);
+    if (next < 0) {
+      clearAway(thread, { low, high }, exit, failureText(reason, error));
+      posts.release(index);
     }
-    mail.returnCredits(block);
-    freeArgs(thread, block);
-    freeDetail(thread, block);
-    const heapBlock = words[block + HEAP_BLOCK];
-    words[block + HEAP_BLOCK] = 0;
-    if (heapBlock !== 0) thread.heap.free(heapBlock);
-    words[block + SCHEDULED] = 0;
-    words[block + HEIR] = 0;
-    words[block + OWNER] = 0;
-    memory.indices.give(thread.index, index, generationOfId(next.low, next.high));
+    if (programs[words[block + BEHAVIOUR]]?.drops === true) thread.dropped.clear(index);
+    indices.give(thread.index, index, Math.abs(next));
   };
+}
+
+/** What an actor whose id has ended leaves behind. */
+function clearAway(thread: ActorThread, id: IdWords, exit: number, text: string): void {
+  const { words, mail, memory } = thread;
+  const index = indexOfId(id.low);
+  const block = mail.blocks + index * BLOCK_WORDS;
+  if (words[memory.region.plan.sections.nameHints.word + index] !== 0) thread.names.ended(index);
+  thread.relations.exits.ended(id, exit);
+  mail.close(block);
+  // MAILBOX-5
+  while (words[block + HEAD] !== 0)
+    refuseRequest(thread, mail.take(block), 'ACTORS_EXITED', text, 'waiting');
+  mail.returnCredits(block);
+  freeArgs(thread, block);
+  freeDetail(thread, block);
+  const heapBlock = words[block + HEAP_BLOCK];
+  words[block + HEAP_BLOCK] = 0;
+  if (heapBlock !== 0) thread.heap.free(heapBlock);
 }
 
 /** Frees the text of an actor's last exit. */

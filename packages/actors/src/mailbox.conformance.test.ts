@@ -103,7 +103,7 @@ const functions: MailboxSubject = {
       },
       reopen(end) {
         renew(words, block, id.index);
-        mails[end]?.reopen(block);
+        mails[end]?.posts.publish(id.index, mails[end].thread, 1, 0);
         own(end);
       },
     };

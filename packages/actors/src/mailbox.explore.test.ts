@@ -24,6 +24,7 @@ import { ActorBlock, MessageSlot, SystemBlock, ThreadBlock } from './layouts.js'
 import { INLINE_BYTES } from './limits.js';
 import { Mailboxes } from './mailbox.js';
 import { SystemMemory } from './memory.js';
+import type { ThreadHeap } from './memory.js';
 import { layoutFields } from './message-layout.js';
 import {
   CONTROL_THREAD,
@@ -35,9 +36,8 @@ import {
 } from './phases.js';
 import { Relations } from './relations.js';
 import { Sleeper } from './sleeper.js';
-import { createNewBlocks } from './new-blocks.js';
-import type { NewBlocks } from './new-blocks.js';
-import { spawnActor } from './spawn.js';
+import { NewBlocks } from './new-blocks.js';
+import { compileSpawn } from './spawn.js';
 import type { IdWords } from './spawn.js';
 import type { ActorThread } from './thread.js';
 import { Scheduler } from './worker/scheduler.js';
@@ -162,9 +162,7 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
     programs,
     programFor: () => 0,
     blockOf: () => BLOCK,
-    get newBlocks(): NewBlocks {
-      return createNewBlocks(thread);
-    },
+    newBlocks: new NewBlocks(mail, memory, {} as ThreadHeap), // no state is larger than a block's
     relations: new Relations({ words, plan, thread: index }, mail.notices),
     asks: { reject: () => undefined },
     buffers: { endOfActor: () => undefined },
@@ -190,6 +188,8 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
     stateLayout: { fields: [], bytes: 0 },
     StateView: View,
     stateRefs: [],
+    behaviour: { name: 'Noted' },
+    tellTarget: () => undefined,
     code: {},
     dispatched: [dispatched],
   });
@@ -221,7 +221,7 @@ function respawn(thread: ActorThread): boolean {
   const behaviour = {} as AnyBehaviour; // the stand-in program is the only one
   try {
     const placement = { thread: thread.index, isPinned: false };
-    return spawnActor(thread, behaviour, undefined, placement).low === NEXT.low;
+    return compileSpawn(thread, behaviour)(undefined, placement).low === NEXT.low;
   } catch {
     return false;
   }

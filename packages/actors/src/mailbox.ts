@@ -129,7 +129,11 @@ export class Mailboxes {
     this.notices = new Notices(memory, thread, lives);
     this.stamp = new Stamp({ words: this.words, own, node: memory.node, thread, lives });
     this.handoffs = new Handoffs(this);
-    this.posts = compilePosts(this);
+    this.posts = compilePosts(this, {
+      actorHeaps: sections.actorHeaps.word,
+      actorRelations: sections.actorRelations.word,
+      nameHints: sections.nameHints.word,
+    });
   }
 
   /**
@@ -234,14 +238,6 @@ export class Mailboxes {
   close(block: number): void {
     const newest = this.slotStacks.close(block + REMOTE_STACK);
     if (newest !== STACK_CLOSED && newest !== 0) this.posts.appendStack(block, newest);
-  }
-
-  /**
-   * Opens the mailbox of a free block for its next actor, whose id nobody has seen yet. SPAWN-1
-   * publishes it.
-   */
-  reopen(block: number): void {
-    this.slotStacks.reopen(block + REMOTE_STACK);
   }
 
   /** Owner only: appends slots that are linked in order. */

@@ -10,115 +10,64 @@
  *   no owner, left the mark. The spawner looks for it after the store of `owner`, as the marker
  *   looks at `owner` after its mark: so one of the two forwards it (NOTICE-1).
  */
-import { generationOfId, idHigh, idLow } from './actor-id.js';
+import { generationOfId } from './actor-id.js';
 import { ActorBlock } from './layouts.js';
 import { ACTOR_HEAP_SIZE } from './limits.js';
-import { freshSignals } from './notices.js';
-import { Phase, Signal } from './phases.js';
+import type { Mailboxes } from './mailbox.js';
+import type { SystemMemory, ThreadHeap } from './memory.js';
+import { PrivateBlock } from './private-block.js';
 import type { IdWords } from './spawn.js';
-import type { ActorThread } from './thread.js';
 import type { Placement } from './worker-threads.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
 // Read once: a struct's tables are slow objects in V8, too slow for each spawn.
-const {
-  activation: ACTIVATION,
-  argsBlock: ARGS_BLOCK,
-  argsBytes: ARGS_BYTES,
-  behaviour: BEHAVIOUR,
-  epoch: EPOCH,
-  heapBlock: HEAP_BLOCK,
-  heapWord: HEAP_WORD,
-  instance: INSTANCE,
-  isNew: IS_NEW,
-  isPinned: IS_PINNED,
-  parent: PARENT,
-  restartType: RESTART_TYPE,
-  scheduled: SCHEDULED,
-} = ActorBlock.plain;
-const {
-  exitReason: EXIT_REASON,
-  idHigh: ID_HIGH,
-  idLow: ID_LOW,
-  incarnation: INCARNATION,
-  owner: OWNER,
-  phase: PHASE,
-  signals: SIGNALS,
-} = ActorBlock.word;
+const { heapBlock: HEAP_BLOCK, heapWord: HEAP_WORD } = ActorBlock.plain;
+const { idHigh: ID_HIGH, idLow: ID_LOW } = ActorBlock.word;
+const { newHigh: NEW_HIGH, newLow: NEW_LOW } = PrivateBlock.plain;
 
-/** One thread's end. Closures, so that the memory is a constant of their code. */
-export interface NewBlocks {
+/** One thread's end. What is written to a block is in generated/blocks.ts. */
+export class NewBlocks {
+  private readonly mail: Mailboxes;
+  private readonly memory: SystemMemory;
+  private readonly heap: ThreadHeap;
+
+  constructor(mail: Mailboxes, memory: SystemMemory, heap: ThreadHeap) {
+    this.mail = mail;
+    this.memory = memory;
+    this.heap = heap;
+  }
+
   /**
    * The index of a block for an actor without a supervisor and arguments, with room for its state.
    * @throws ActorsError ACTORS_ACTORS_EXHAUSTED, ACTORS_HEAP_EXHAUSTED
    */
-  reserve(behaviour: number, stateBytes: number): number;
-  /** Gives back what `reserve` took. */
-  cancel(actor: number): void;
-  /** SPAWN-1. @param starts its owner has to start it; else it runs at its first message */
-  publish(actor: number, placement: Placement, starts: boolean): IdWords;
-}
-
-/** See the file's header. */
-export function createNewBlocks({ words, mail, memory, heap, relations }: ActorThread): NewBlocks {
-  const { blocks, notices, thread } = mail;
-  function cancel(actor: number): void {
+  reserve(behaviour: number, stateBytes: number): number {
+    const { mail: { words, blocks, posts, thread }, memory: { indices }, heap } = this;
+    const actor = indices.take(thread);
+    posts.prepare(actor, behaviour);
+    if (stateBytes <= ACTOR_HEAP_SIZE) return actor;
     const block = blocks + actor * BLOCK_WORDS;
-    const heapBlock = words[block + HEAP_BLOCK];
-    words[block + HEAP_BLOCK] = 0;
-    if (heapBlock !== 0) heap.free(heapBlock);
-    const generation = generationOfId(words[block + ID_LOW], words[block + ID_HIGH]);
-    memory.indices.give(thread, actor, generation);
-  }
-  function reserve(behaviour: number, stateBytes: number): number {
-    const actor = memory.indices.take(thread);
-    const block = blocks + actor * BLOCK_WORDS;
-    words[block + HEAP_BLOCK] = 0;
-    words[block + HEAP_WORD] = memory.heapWordOf(actor);
-    if (stateBytes > ACTOR_HEAP_SIZE) {
-      try {
-        words[block + HEAP_BLOCK] = heap.allocate(stateBytes);
-      } catch (error) {
-        cancel(actor);
-        throw error;
-      }
-      words[block + HEAP_WORD] = heap.word(words[block + HEAP_BLOCK]);
+    try {
+      words[block + HEAP_BLOCK] = heap.allocate(stateBytes);
+    } catch (error) {
+      indices.give(thread, actor, generationOfId(words[block + ID_LOW], words[block + ID_HIGH]));
+      throw error;
     }
-    words[block + BEHAVIOUR] = behaviour;
-    words[block + ARGS_BLOCK] = 0;
-    words[block + ARGS_BYTES] = 0;
-    words[block + INSTANCE] = 0;
-    words[block + ACTIVATION] = 0;
-    words[block + EPOCH] = 0;
-    words[block + RESTART_TYPE] = 0;
-    words[block + PARENT] = 0;
+    words[block + HEAP_WORD] = heap.word(words[block + HEAP_BLOCK]);
     return actor;
   }
-  function publish(actor: number, placement: Placement, starts: boolean): IdWords {
-    const block = blocks + actor * BLOCK_WORDS;
-    const isFresh = words[block + ID_LOW] === 0;
-    const low = isFresh ? idLow(actor, 0) : words[block + ID_LOW];
-    const high = words[block + ID_HIGH] || idHigh(0, memory.node);
-    words[block + SCHEDULED] = starts ? 1 : 0;
-    words[block + IS_PINNED] = placement.isPinned ? 1 : 0;
-    words[block + IS_NEW] = 1;
-    words[block + INCARNATION] = starts ? 0 : 1;
-    words[block + EXIT_REASON] = 0;
-    words[block + SIGNALS] = freshSignals(low, high) | (starts ? Signal.start : 0);
-    words[block + ID_LOW] = low;
-    words[block + ID_HIGH] = high;
-    words[block + PHASE] = starts ? Phase.starting : Phase.running;
-    mail.reopen(block);
-    relations.reopen(actor);
-    if (isFresh && !starts) {
-      mail.atomics.store(block + OWNER, placement.thread);
-      return { low, high };
-    }
-    notices.enter(actor);
-    mail.atomics.store(block + OWNER, placement.thread);
-    notices.announce(actor, starts);
-    notices.leave();
-    return { low, high };
+
+  /** SPAWN-1. @param starts its owner has to start it; else it runs at its first message */
+  publish(actor: number, { thread, isPinned }: Placement, starts: boolean): IdWords {
+    const { own, posts } = this.mail;
+    if (posts.publish(actor, thread, Number(isPinned), Number(starts)) === 1)
+      this.announce(actor, starts);
+    return { low: own[NEW_LOW], high: own[NEW_HIGH] };
   }
-  return { reserve, cancel, publish };
+
+  /** SPAWN-2: goes on where a routine has published an actor and returned 1. */
+  announce(actor: number, starts: boolean): void {
+    this.mail.notices.announce(actor, starts);
+    this.mail.notices.leave();
+  }
 }

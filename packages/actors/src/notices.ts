@@ -31,7 +31,8 @@ const SIGNALS = ActorBlock.word.signals;
 const THREAD_WORDS = ThreadBlock.size / 4;
 const READY_STACK = ThreadBlock.word.readyStack;
 const SLEEPING = ThreadBlock.word.sleeping;
-const SIGNAL_BITS = 8;
+/** How many bits of the word `signals` are for the owner. */
+export const SIGNAL_BITS = 8;
 /** The bits for the owner in the word `signals`. */
 export const SIGNAL_BITS_MASK: number = (1 << SIGNAL_BITS) - 1;
 const SIGNAL_GENERATION_MASK = (1 << 24) - 1;

@@ -76,7 +76,8 @@ const PHASES = ['free', 'starting', 'running', 'down', 'terminating'] as const;
 
 /** The number of a reason; 0 is none. */
 export function reasonNumber(reason: ExitReason): number {
-  return REASONS.indexOf(reason) + 1;
+  // The search is a call, which the usual end can do without.
+  return reason === 'normal' ? 1 : REASONS.indexOf(reason) + 1;
 }
 
 /** The reason of a number. */

@@ -7,8 +7,11 @@ export const JUMP = 8;
 /** Entries of the front of a run queue (RUN-QUEUE-2). 2^n. */
 export const FRONT_ENTRIES = 1_024;
 
+/** New actors at the top of a run queue (RUN-QUEUE-3). 2^n. */
+export const TOP_ENTRIES = 128;
+
 /** What a thread shares with its routines and with no other thread, not even its successor. */
-export const PrivateBlock = struct(4_352, {
+export const PrivateBlock = struct(4_864, {
   /** The list of its end of the slot pool. */
   freeSlots: 'u32',
   /** Of a run of turns: how many may follow, messages handled, and the limit for those. */
@@ -40,6 +43,17 @@ export const PrivateBlock = struct(4_352, {
   jumpSlots: ['u32', JUMP],
   jumpActors: ['u32', JUMP],
   jumpOldest: 'u32',
+  /** The id of the actor that was published last. */
+  newLow: 'u32',
+  newHigh: 'u32',
+  /** Entries of the top, and TOP_ENTRIES while routines may push to it, else 0. */
+  topCount: 'u32',
+  topLimit: 'u32',
+  /** How many new actors ran since one of the others did. */
+  inRow: 'u32',
+  /** How many of the others run before the next new actor. */
+  due: 'u32',
+  top: ['u32', TOP_ENTRIES],
   front: ['u32', FRONT_ENTRIES],
-  reserved: ['u8', 92],
+  reserved: ['u8', 68],
 });

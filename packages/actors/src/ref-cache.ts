@@ -17,10 +17,11 @@ export interface RefCache {
 /** One thread's. */
 export function createRefCache(home: RefHome, words: Int32Array): RefCache {
   // No id has these words. With it in every place, no look has to ask whether one is empty.
-  const none = new ActorRefObject(home, 0, -1);
+  const none = new ActorRefObject(home, 0, -1, -1);
   const refs = Array.from({ length: REFS_KEPT }, () => none);
-  const make: RefCache['refAt'] = (low, high) =>
-    low === 0 ? undefined : (refs[low & MASK] = new ActorRefObject(home, low, high));
+  const make: RefCache['refAt'] = (low, high) => low === 0
+    ? undefined
+    : (refs[low & MASK] = new ActorRefObject(home, low, high, home.behaviourOf(low, high)));
   return lookups(words, refs, MASK, outOfLine(make));
 }
 

@@ -41,15 +41,23 @@ export class ActorRefObject implements ActorRef {
   readonly high: number;
   /** Kept, because another actor may have the index later. */
   private readonly behaviourIndex: number;
-  private tellTarget: TargetObject | undefined = undefined;
+  private tellTarget: TargetObject | undefined;
   private askTarget: TargetObject | undefined = undefined;
   private waitTarget: object | undefined = undefined;
 
-  constructor(home: RefHome, low: number, high: number) {
+  /** @param behaviourIndex -1 if the actor has ended */
+  constructor(
+    home: RefHome,
+    low: number,
+    high: number,
+    behaviourIndex: number,
+    tellTarget?: TargetObject,
+  ) {
     this.home = home;
     this.low = low;
     this.high = high;
-    this.behaviourIndex = home.behaviourOf(low, high);
+    this.behaviourIndex = behaviourIndex;
+    this.tellTarget = tellTarget;
   }
 
   get tell(): Tell<unknown> {

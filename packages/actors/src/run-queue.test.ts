@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FRONT_ENTRIES, PrivateBlock } from './private-block.js';
+import { FRONT_ENTRIES, PrivateBlock, TOP_ENTRIES } from './private-block.js';
 import { AHEAD_MAX, RunQueue } from './run-queue.js';
 
 function drain(queue: RunQueue): number[] {
@@ -74,4 +74,12 @@ test('RUN-QUEUE-2: what overflows the front keeps its order, and closes it meanw
   expect([queue.pop(), own[frontLimit]]).toEqual([2, 0]);
   queue.push(1);
   expect(indices.map(() => queue.pop())).toEqual([...indices.slice(1), 1]);
+});
+
+test('RUN-QUEUE-3: what overflows the top keeps its order, at both ends', () => {
+  const queue = new RunQueue(4 * TOP_ENTRIES);
+  const indices = Array.from({ length: 2 * TOP_ENTRIES + 5 }, (_, n) => 1 + n);
+  for (const index of indices) queue.pushFirst(index);
+  expect([queue.size, queue.pop(), queue.popLast()]).toEqual([indices.length, indices.at(-1), 1]);
+  expect(drain(queue)).toEqual(indices.slice(1, -1).toReversed());
 });

@@ -8,10 +8,12 @@
  *   came far later than their children's reports.)
  * RUN-QUEUE-2: the first of the others are in the front, a ring in the thread's private block.
  *   While that is all there is to the queue, routines push to it and pop from it themselves.
+ * RUN-QUEUE-3: the last of the new ones are in the top, a stack in that block. Routines push to it
+ *   while it has room, and turns pop from it for as long as none of the others is due.
  */
 
 import type { ActorQueue } from './contract/scheduling.js';
-import { FRONT_ENTRIES, PrivateBlock } from './private-block.js';
+import { FRONT_ENTRIES, PrivateBlock, TOP_ENTRIES } from './private-block.js';
 
 /** What a worker needs of its queue; every actor of the system must fit. */
 export interface WorkerQueue extends ActorQueue {
@@ -25,6 +27,8 @@ export interface WorkerQueue extends ActorQueue {
 export const AHEAD_MAX = 64;
 
 const { frontHead: HEAD, frontTail: TAIL, frontLimit: LIMIT } = PrivateBlock.plain;
+const { topCount: TOP_COUNT, topLimit: TOP_LIMIT, inRow: IN_ROW, due: DUE } = PrivateBlock.plain;
+const TOP = PrivateBlock.offset.top / 4;
 const FRONT = PrivateBlock.offset.front / 4;
 const FRONT_MASK = FRONT_ENTRIES - 1;
 
@@ -36,14 +40,10 @@ export class RunQueue implements WorkerQueue {
   private readonly others: Int32Array;
   private head = 0;
   private tail = 0;
-  /** A ring as well; pop takes its top, popLast its bottom. */
+  /** A ring of the new ones below the top; pop takes its newest, popLast its oldest. */
   private readonly ahead: Int32Array;
-  private bottom = 0;
-  private top = 0;
-  /** How many of those pushed first ran since one of the others did. */
-  private inRow = 0;
-  /** How many of the others run before the next that was pushed first. */
-  private due = 0;
+  private oldest = 0;
+  private newest = 0;
   private listener: (() => void) | undefined = undefined;
 
   /**
@@ -56,10 +56,11 @@ export class RunQueue implements WorkerQueue {
     this.others = new Int32Array(size);
     this.ahead = new Int32Array(size);
     this.mask = size - 1;
+    own[TOP_LIMIT] = TOP_ENTRIES;
   }
 
   get size(): number {
-    return this.inFront + ((this.tail - this.head) | 0) + ((this.top - this.bottom) | 0);
+    return this.inFront + ((this.tail - this.head) | 0) + this.inAhead;
   }
 
   get onFirst(): (() => void) | undefined {
@@ -69,6 +70,7 @@ export class RunQueue implements WorkerQueue {
   set onFirst(listener: (() => void) | undefined) {
     this.listener = listener;
     this.own[LIMIT] = 0;
+    this.own[TOP_LIMIT] = listener === undefined ? TOP_ENTRIES : 0;
   }
 
   push(index: number): void {
@@ -85,21 +87,22 @@ export class RunQueue implements WorkerQueue {
 
   /** Puts a new actor before all others. */
   pushFirst(index: number): void {
+    const { own } = this;
     if (this.listener !== undefined && this.size === 0) this.listener();
-    this.own[LIMIT] = 0;
-    this.ahead[this.top & this.mask] = index;
-    this.top = (this.top + 1) | 0;
+    own[LIMIT] = 0;
+    if (own[TOP_COUNT] === TOP_ENTRIES) this.sink();
+    own[TOP + own[TOP_COUNT]++] = index;
   }
 
   /** The first entry, or 0. */
   pop(): number {
     const { own, head, inFront } = this;
-    const hasAhead = this.bottom !== this.top;
+    const hasAhead = this.inAhead !== 0;
     const hasOthers = inFront !== 0 || head !== this.tail;
-    if (hasAhead && (this.due === 0 || !hasOthers)) return this.popAhead();
+    if (hasAhead && (own[DUE] === 0 || !hasOthers)) return this.popAhead();
     if (!hasOthers) return 0;
-    this.inRow = 0;
-    if (this.due !== 0) this.due -= 1;
+    own[IN_ROW] = 0;
+    if (own[DUE] !== 0) own[DUE] -= 1;
     else if (head === this.tail && this.listener === undefined) own[LIMIT] = FRONT_MASK + 1;
     if (inFront !== 0) return own[FRONT + (own[HEAD]++ & FRONT_MASK)];
     this.head = (head + 1) | 0;
@@ -115,24 +118,40 @@ export class RunQueue implements WorkerQueue {
       return this.others[this.tail & this.mask];
     }
     if (this.inFront !== 0) return this.own[FRONT + (--this.own[TAIL] & FRONT_MASK)];
-    const bottom = this.bottom;
-    if (bottom === this.top) return 0;
-    this.bottom = (bottom + 1) | 0;
-    return this.ahead[bottom & this.mask];
+    this.sink();
+    const { oldest } = this;
+    if (oldest === this.newest) return 0;
+    this.oldest = (oldest + 1) | 0;
+    return this.ahead[oldest & this.mask];
   }
 
   private get inFront(): number {
     return (this.own[TAIL] - this.own[HEAD]) | 0;
   }
 
+  private get inAhead(): number {
+    return this.own[TOP_COUNT] + ((this.newest - this.oldest) | 0);
+  }
+
+  /** Empties the top into the ring below it. */
+  private sink(): void {
+    const { own } = this;
+    const count = own[TOP_COUNT];
+    for (let n = 0; n < count; n++) this.ahead[(this.newest + n) & this.mask] = own[TOP + n];
+    this.newest = (this.newest + count) | 0;
+    own[TOP_COUNT] = 0;
+  }
+
   private popAhead(): number {
-    this.inRow += 1;
-    this.due = 0;
-    if (this.inRow === AHEAD_MAX) {
-      this.inRow = 0;
-      this.due = this.inFront + ((this.tail - this.head) | 0);
+    const { own } = this;
+    own[IN_ROW] += 1;
+    own[DUE] = 0;
+    if (own[IN_ROW] === AHEAD_MAX) {
+      own[IN_ROW] = 0;
+      own[DUE] = this.inFront + ((this.tail - this.head) | 0);
     }
-    this.top = (this.top - 1) | 0;
-    return this.ahead[this.top & this.mask];
+    if (own[TOP_COUNT] !== 0) return own[TOP + --own[TOP_COUNT]];
+    this.newest = (this.newest - 1) | 0;
+    return this.ahead[this.newest & this.mask];
   }
 }

@@ -1,15 +1,17 @@
 /** Making actors: what they start with (an image), and how that comes into a new block. */
 import { idHigh, idLow, generationOfId } from './actor-id.js';
 import type { AnyBehaviour } from './contract/behaviour.js';
+import { compileSpawner } from './generated/spawners.js';
+import type { Spawner } from './generated/spawners.js';
 import { ActorBlock } from './layouts.js';
 import type { Program } from './program.js';
+import { ActorRefObject } from './ref-object.js';
 import type { ActorThread } from './thread.js';
-import { UnknownBehaviours } from './unknown-behaviours.js';
 import type { Placement } from './worker-threads.js';
 
 // Read once: a struct's tables are slow objects in V8, too slow for each spawn.
 const {
-  argsBlock: ARGS_BLOCK, argsBytes: ARGS_BYTES, epoch: EPOCH, heapWord: HEAP_WORD, parent: PARENT,
+  argsBlock: ARGS_BLOCK, argsBytes: ARGS_BYTES, epoch: EPOCH, parent: PARENT,
   restartType: RESTART_TYPE,
 } = ActorBlock.plain;
 
@@ -67,48 +69,16 @@ export function imageOf(thread: ActorThread, behaviour: AnyBehaviour, args: unkn
   }
 }
 
-/** Spawns an unsupervised actor. Its init runs later, on its worker. */
-export function spawnActor(
-  thread: ActorThread,
-  behaviour: AnyBehaviour,
-  args: unknown,
-  placement: Placement,
-): IdWords {
+/** What spawns unsupervised actors of a behaviour. An init runs later, on its actor's worker. */
+export function compileSpawn(thread: ActorThread, behaviour: AnyBehaviour): Spawner {
   const index = thread.programFor(behaviour);
-  const program = thread.programs[index] as Program;
-  const layout = program.stateLayout;
-  if (layout === undefined) {
+  const layout = thread.programs[index]?.stateLayout;
+  if (layout !== undefined) return compileSpawner(thread, index, layout);
+  return (args, placement) => {
     const place = { placement, restartType: 0, parent: 0 };
-    return placeActor(thread, imageOf(thread, behaviour, args), place);
-  }
-  const { words, newBlocks } = thread;
-  const actor = newBlocks.reserve(index, layout.bytes);
-  const state = words[thread.blockOf(actor) + HEAP_WORD];
-  try {
-    program.writeState?.(state, args);
-  } catch (error) {
-    newBlocks.cancel(actor);
-    throw error;
-  }
-  return newBlocks.publish(actor, placement, !isComplete(thread, program, state, placement));
-}
-
-/** True if its first message can run it: the behaviours of its refs are known where it starts. */
-function isComplete(
-  thread: ActorThread,
-  program: Program,
-  state: number,
-  placement: Placement,
-): boolean {
-  if (program.stateRefs.length === 0) return true;
-  if (placement.thread !== thread.index) return false;
-  try {
-    thread.requirePrograms(program, state);
-    return true;
-  } catch (error) {
-    if (error instanceof UnknownBehaviours) return false;
-    throw error;
-  }
+    const { low, high } = placeActor(thread, imageOf(thread, behaviour, args), place);
+    return new ActorRefObject(thread, low, high, index);
+  };
 }
 
 /** Spawns from an image. A supervised actor keeps it for restarts. */

@@ -165,8 +165,7 @@ class MainSystem implements ActorSystem {
     if (options !== undefined && isForOtherNode(options))
       return requestSpawn(this.#thread, behaviour, given, options).as(behaviour);
     const placement = placementOf(this.#thread, options?.worker, () => this.#takeWorker());
-    const { low, high } = this.#thread.spawn(behaviour, given, placement);
-    return this.#thread.makeRef(low, high) as ActorRef as ActorRef<B>;
+    return this.#thread.spawn(behaviour, given, placement) as ActorRef as ActorRef<B>;
   }
 
   allocate(sizeBytes: number): OwnedBuffer {

@@ -16,6 +16,7 @@ import { DeadLetters } from './dead-letters.js';
 import { DropCounts } from './drop-counts.js';
 import { ActorsError } from './errors.js';
 import type { TargetObject } from './generated/senders.js';
+import type { Spawner } from './generated/spawners.js';
 import type { ActorId } from './contract/ref.js';
 import { ActorBlock, MessageSlot, SystemBlock, ThreadBlock } from './layouts.js';
 import { importBehaviour } from './import-behaviour.js';
@@ -24,8 +25,7 @@ import { Mailboxes } from './mailbox.js';
 import { ThreadHeap } from './memory.js';
 import type { SystemMemory } from './memory.js';
 import { Names } from './names.js';
-import { createNewBlocks } from './new-blocks.js';
-import type { NewBlocks } from './new-blocks.js';
+import { NewBlocks } from './new-blocks.js';
 import { Phase, TIMER_MESSAGE } from './phases.js';
 import { compileProgram } from './program.js';
 import type { CompiledMessage, Program, ProgramScope } from './program.js';
@@ -37,8 +37,7 @@ import { idInCluster } from './remote/id.js';
 import type { RefHome } from './ref-object.js';
 import { Relations } from './relations.js';
 import { createThreadScratch } from './scratch.js';
-import type { IdWords } from './spawn.js';
-import { spawnActor } from './spawn.js';
+import { compileSpawn } from './spawn.js';
 import type { ThreadParts } from './thread-parts.js';
 import { ActorTimers } from './timers.js';
 import { UnknownBehaviours } from './unknown-behaviours.js';
@@ -99,6 +98,7 @@ export class ActorThread implements ProgramScope, RefHome {
   readonly programs: (Program | undefined)[] = [];
   readonly refAt: RefCache['refAt'];
   readonly refIn: RefCache['refIn'];
+  private readonly spawners: (Spawner | undefined)[] = [];
   private readonly slotBase: number;
   private readonly blocks: number;
   /** Behaviours of the refs in the value being decoded that this thread has not imported. */
@@ -141,7 +141,7 @@ export class ActorThread implements ProgramScope, RefHome {
     this.names = new Names(this);
     this.waits = new WaitingTells(this);
     this.relations = new Relations({ ...region, thread: index }, this.mail.notices);
-    this.newBlocks = createNewBlocks(this);
+    this.newBlocks = new NewBlocks(this.mail, memory, this.heap);
     this.dropped = new DropCounts(memory);
     this.codec = valueCodec(
       (ref) => this.encodeRef(ref),
@@ -178,8 +178,9 @@ export class ActorThread implements ProgramScope, RefHome {
   }
 
   /** Spawns an unsupervised actor. Its init runs later, on its worker. */
-  spawn(behaviour: AnyBehaviour, args: unknown, placement: Placement): IdWords {
-    return spawnActor(this, behaviour, args, placement);
+  spawn(behaviour: AnyBehaviour, args: unknown, placement: Placement): ActorRefObject {
+    const index = this.directory.indexOf(behaviour);
+    return (this.spawners[index] ??= compileSpawn(this, behaviour))(args, placement);
   }
 
   open(low: number, high: number, message: number, payloadBytes: number): number {
@@ -282,7 +283,7 @@ export class ActorThread implements ProgramScope, RefHome {
   }
 
   makeRef(low: number, high: number): ActorRefObject {
-    return new ActorRefObject(this, low, high);
+    return new ActorRefObject(this, low, high, this.behaviourOf(low, high));
   }
 
   tellTarget(low: number, high: number, behaviour: number): TargetObject {

@@ -9,6 +9,7 @@ import type { ActorTracer, TracedActor, TracedMessage } from './contract/tracing
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import { stepwiseSenders, targetsOf } from './program.js';
 import type { CompiledMessage, Program } from './program.js';
+import type { ActorRefObject } from './ref-object.js';
 import { ownNode } from './remote/id.js';
 import type { IdWords } from './spawn.js';
 import { ActorThread } from './thread.js';
@@ -50,7 +51,7 @@ export class TracedThread extends ActorThread {
     if (request !== undefined) this.trace.replied(request);
   }
 
-  override spawn(behaviour: AnyBehaviour, args: unknown, placement: Placement): IdWords {
+  override spawn(behaviour: AnyBehaviour, args: unknown, placement: Placement): ActorRefObject {
     const id = super.spawn(behaviour, args, placement);
     this.trace.spawned({ behaviour: behaviour.name, ...actorId(id.low, id.high) });
     return id;

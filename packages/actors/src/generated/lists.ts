@@ -1,6 +1,6 @@
 /** Statements for the owner of the actor at `block`: its mail and its run queue. */
 import { ActorBlock, MessageSlot } from '../layouts.js';
-import { FRONT_ENTRIES, PrivateBlock } from '../private-block.js';
+import { FRONT_ENTRIES, PrivateBlock, TOP_ENTRIES } from '../private-block.js';
 import type { Mailboxes } from '../mailbox.js';
 import { actor, header, own, slotWord, threadOf } from './places.js';
 
@@ -58,11 +58,25 @@ export function frontAt(position: string): string {
   return `own[(${position} & ${FRONT_ENTRIES - 1}) + ${PrivateBlock.offset.front / 4}]`;
 }
 
-/** Mailboxes.schedule, if the front takes the actor; or else runs `otherwise`, which returns. */
+/** The entry at a position of the run queue's top (RUN-QUEUE-3). */
+export function topAt(position: string): string {
+  return `own[(${position} & ${TOP_ENTRIES - 1}) + ${PrivateBlock.offset.top / 4}]`;
+}
+
+/** Mailboxes.schedule, if the front or the top takes the actor; or else `otherwise` returns. */
 export function schedule(index: string, otherwise: string): string {
-  return `const end = ${own.frontTail};
-    if (((end - ${own.frontHead}) | 0) >= ${own.frontLimit} || ${actor.isNew} !== 0) ${otherwise}
-    ${actor.scheduled} = 1;
-    ${frontAt('end')} = ${index};
-    ${own.frontTail} = end + 1;`;
+  return `if (${actor.isNew} === 0) {
+      const end = ${own.frontTail};
+      if (((end - ${own.frontHead}) | 0) >= ${own.frontLimit}) ${otherwise}
+      ${frontAt('end')} = ${index};
+      ${own.frontTail} = end + 1;
+    } else {
+      const end = ${own.topCount};
+      if (end >= ${own.topLimit}) ${otherwise}
+      ${actor.isNew} = 0;
+      ${own.frontLimit} = 0;
+      ${topAt('end')} = ${index};
+      ${own.topCount} = end + 1;
+    }
+    ${actor.scheduled} = 1;`;
 }

@@ -12,13 +12,15 @@ import { Handoff } from '../handoffs.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { JUMP, PrivateBlock } from '../private-block.js';
 import type { Mailboxes } from '../mailbox.js';
+import { blocksText } from './blocks.js';
+import type { ActorSections, BlockRoutines } from './blocks.js';
 import { appendList, appendStack, refill, schedule } from './lists.js';
 import { actor, blockOf, header, indexIn, own, stamped, takeSlot, threadOf } from './places.js';
 import { readyText } from './ready.js';
 import type { ReadyRoutines } from './ready.js';
 
 /** Posts go to the actor `low`, `high`, and return a `Posted`. Five arguments go in registers. */
-export interface Posts extends ReadyRoutines {
+export interface Posts extends ReadyRoutines, BlockRoutines {
   /** Tells a message whose payload, if it has one, is in the thread's first free slot already. */
   tell(low: number, high: number, form: number): number;
   /** Tells a message whose payload is these two words. */
@@ -51,11 +53,11 @@ const texts = new Map<string, string>();
 const TEXTS_MAX = 64;
 
 /** The posts of a thread. */
-export function compilePosts(mail: Mailboxes): Posts {
+export function compilePosts(mail: Mailboxes, sections: ActorSections): Posts {
   const parts: unknown[] = [...Object.values(mail), ...Object.values(mail.slots.places)];
-  parts.push(mail.notices.pusher);
+  parts.push(mail.notices.pusher, ...Object.values(sections));
   const key = parts.filter((part) => typeof part === 'number').join();
-  const text = texts.get(key) ?? textOf(mail);
+  const text = texts.get(key) ?? textOf(mail) + blocksText(mail, sections);
   if (texts.size === TEXTS_MAX) texts.clear();
   texts.set(key, text);
   return compileRoutines(text, { words: mail.words, own: mail.own });

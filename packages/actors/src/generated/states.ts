@@ -1,8 +1,8 @@
 /**
- * State writers: functions that write an actor's first shared state.
+ * State writers: functions and statements that write an actor's first shared state.
  *
- * STATE-WRITER-1: every field that is given is checked before it is written; one that is not given
- *   is zero. A writer that throws leaves the state half written: its actor does not exist yet.
+ * STATE-WRITER-1: every field that is given is read and checked before any is written; one that is
+ *   not given is zero. After the checks nothing of a user runs, and nothing throws.
  */
 import { ActorsError } from '../errors.js';
 import type { FieldsLayout, PlacedField } from '../message-layout.js';
@@ -22,24 +22,41 @@ export type StateWriter = (at: number, given: unknown) => void;
 
 /** Words that are set to zero one by one. */
 const UNROLLED_MAX = 16;
+const NO_FIELDS = Object.freeze({});
 
 /** The writer of a behaviour's states. @param owner names the behaviour in errors */
 export function stateWriter(scope: StateScope, layout: FieldsLayout, owner: string): StateWriter {
-  const refuse = refuser(owner);
-  const isUnknown = ['true', ...layout.fields.map(({ name }) => `name !== '${name}'`)].join(' && ');
   return compileIn(
     scope,
-    { scope, system: scope.system, refuse, ActorRefObject, ...GPU_REF_NAMES },
-    `return function (at, given) {
-      ${clearOf(layout.bytes / 4)}
-      if (given === undefined) return;
-      if (typeof given !== 'object' || given === null) refuse('', 'fields', given);
-      for (const name in given) {
-        if (${isUnknown} && given[name] !== undefined) refuse(name, '', given[name]);
-      }
-      ${layout.fields.map(writeOf).join('\n')}
-    };`,
+    stateNames(scope, owner),
+    `return function (at, given) { ${readStateOf(layout)} ${writeStateOf(layout)} };`,
   );
+}
+
+/** The names that the statements use. */
+export function stateNames(scope: StateScope, owner: string): Readonly<Record<string, unknown>> {
+  const refuse = refuser(owner);
+  return { scope, system: scope.system, refuse, NO_FIELDS, ActorRefObject, ...GPU_REF_NAMES };
+}
+
+/** The statements that read the fields of `given` into `v0`, `v1` … and check them. */
+export function readStateOf({ fields }: FieldsLayout): string {
+  const isUnknown = ['true', ...fields.map(({ name }) => `name !== '${name}'`)].join(' && ');
+  return `if (given === undefined) given = NO_FIELDS;
+    else if (typeof given !== 'object' || given === null) refuse('', 'fields', given);
+    for (const name in given) {
+      if (${isUnknown} && given[name] !== undefined) refuse(name, '', given[name]);
+    }
+    ${fields.map(readOf).join('\n')}`;
+}
+
+/** The statements that write them to the state at word `at`. */
+export function writeStateOf({ fields, bytes }: FieldsLayout): string {
+  const writes = fields.map(({ kind, offset }, n) => {
+    const value = kind === 'i32' || kind === 'u32' ? `v${n} | 0` : `v${n}`;
+    return `if (v${n} !== undefined) { ${WRITE[kind]('at', offset, value)} }`;
+  });
+  return `${clearOf(bytes / 4)} ${writes.join('\n')}`;
 }
 
 function clearOf(words: number): string {
@@ -47,21 +64,21 @@ function clearOf(words: number): string {
   return Array.from({ length: words }, (_, n) => `words[at + ${n}] = 0;`).join(' ');
 }
 
-function writeOf({ name, kind, offset }: PlacedField): string {
-  return `{
-    const value = given.${name};
-    if (value !== undefined) {
-      const placed = ${kind === 'gpuRef' ? 'checkedGpuRef(value, system)' : 'value'};
-      if (${IS_WRONG[kind] ?? `typeof value !== 'number'`}) refuse('${name}', '${kind}', value);
-      ${WRITE[kind]('at', offset, kind === 'i32' || kind === 'u32' ? 'placed | 0' : 'placed')}
-    }
-  }`;
+function readOf({ name, kind }: PlacedField, n: number): string {
+  return `let v${n} = given.${name};
+    if (v${n} !== undefined) {
+      const value = v${n};
+      ${kind === 'gpuRef' ? `v${n} = checkedGpuRef(value, system);` : ''}
+      if (${isWrong(kind, n)}) refuse('${name}', '${kind}', value);
+    }`;
 }
 
-const IS_WRONG: Readonly<Partial<Record<PlacedField['kind'], string>>> = {
-  ref: 'value?.constructor !== ActorRefObject || value.home.system !== system',
-  gpuRef: 'placed === undefined',
-};
+function isWrong(kind: PlacedField['kind'], n: number): string {
+  if (kind === 'gpuRef') return `v${n} === undefined`;
+  if (kind !== 'ref') return `typeof value !== 'number'`;
+  return 'value?.constructor !== ActorRefObject || value.home.system !== system';
+}
+
 const WANTED: Readonly<Partial<Record<string, string>>> = {
   ref: 'an actor reference of this system',
   gpuRef: 'memory of a device of this system',

@@ -12,11 +12,12 @@ import { Handoff } from '../handoffs.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import { Phase } from '../phases.js';
+import { AHEAD_MAX } from '../run-queue.js';
 import { compileIn } from './compile.js';
 import { dispatchNames, dispatchOf, handleOf, messageNames } from './dispatch.js';
 import type { DispatchedMessage, DispatchScope, HeldHandler } from './dispatch.js';
 import { HANDOFF_WORDS, openOf, Relayed, relayOf } from './handoffs.js';
-import { frontAt } from './lists.js';
+import { frontAt, topAt } from './lists.js';
 import { actor, blockOf, indexIn, own, slotIn, slotWord, stamped, threadOf } from './places.js';
 import { seriesOf } from './series.js';
 import { EXPIRED } from './views.js';
@@ -227,22 +228,33 @@ function endOf({ threadBlock }: Mailboxes): string {
 }
 
 /**
- * Takes `index` from the front (RUN-QUEUE-2), if its turn is a usual one and the worker has nothing
- * else to do. Turns of another behaviour are called from here, one call deep: a dialogue of two
- * then costs one direct call a round.
+ * Takes `index` from the front or the top (RUN-QUEUE-2, -3), if its turn is a usual one and the
+ * worker has nothing else to do. Turns of another behaviour are called from here, one call deep: a
+ * dialogue of two then costs one direct call a round.
  */
 function nextOf(mail: Mailboxes, behaviour: number): string {
   const { isLookDue, stealRequest } = threadOf(mail);
   return `const position = ${own.frontHead};
     const turns = (${own.turns} - 1) | 0;
-    if (position === ${own.frontTail} || ${own.frontLimit} === 0 || turns <= 0 ||
-      ${own.handled} >= ${own.budget} || (${stealRequest} | ${isLookDue}) !== 0) return ${NOBODY};
-    index = ${indexIn(mail, frontAt('position'))};
+    if (turns <= 0 || ${own.handled} >= ${own.budget} || (${stealRequest} | ${isLookDue}) !== 0)
+      return ${NOBODY};
+    let top = -1;
+    if (position !== ${own.frontTail} && ${own.frontLimit} !== 0)
+      index = ${indexIn(mail, frontAt('position'))};
+    else {
+      top = (${own.topCount} - 1) | 0;
+      if (top < 0 || ${own.due} !== 0 || ${own.inRow} === ${AHEAD_MAX - 1}) return ${NOBODY};
+      index = ${indexIn(mail, topAt('top'))};
+    }
     const block = ${blockOf(mail, 'index')};
     if (${actor.owner} !== ${mail.thread} || ${actor.phase} !== ${Phase.running} ||
       (${actor.epoch} | ${actor.activation}) !== 0) return ${NOBODY};
     const behaviour = ${actor.behaviour};
-    ${own.frontHead} = position + 1;
+    if (top < 0) ${own.frontHead} = position + 1;
+    else {
+      ${own.topCount} = top;
+      ${own.inRow} += 1;
+    }
     ${own.turns} = turns;
     if (behaviour !== ${behaviour}) {
       ${own.ready} = index;

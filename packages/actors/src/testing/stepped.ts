@@ -191,8 +191,7 @@ class Stepped implements SteppedSystem {
     ...args: SpawnArguments<B>
   ): ActorRef<B> => {
     const placement = { thread: this.#at(worker).thread.index, isPinned: false };
-    const { low, high } = this.main.spawn(behaviour, args[0], placement);
-    return this.main.makeRef(low, high).as(behaviour);
+    return this.main.spawn(behaviour, args[0], placement).as(behaviour);
   };
 
   readonly spawnOn = <B extends AnyBehaviour>(

@@ -66,6 +66,8 @@ export class Lives {
   private readonly instances: Instances;
   private readonly activations: Activations;
   readonly starts: Starts;
+  /** Ends an actor after the handler that has called `self.stop()`. */
+  readonly stop: (index: number) => void;
   private readonly news: NewsTurns;
 
   constructor(home: WorkerHome, onExit: ExitListener) {
@@ -85,6 +87,20 @@ export class Lives {
       end,
       news: (index) => this.news.run(index),
     });
+    this.stop = this.createStop();
+  }
+
+  /** `end`, shorter for an actor that is nothing but its block. A closure, as `finalEnd` is. */
+  private createStop(): Lives['stop'] {
+    const { words, blocks, finalEnd, onExit, thread: { actorTimers } } = this;
+    return (index) => {
+      const block = blocks + index * BLOCK_WORDS;
+      if ((words[block + INSTANCE] | words[block + ACTIVATION] | words[block + RESTART_TYPE]) !== 0)
+        return this.end(index, 'normal');
+      actorTimers.ended(index);
+      onExit(words[block + ID_LOW], 'normal', '', false);
+      finalEnd(index, 'normal', undefined, exitEvent('normal', true, words[block + INCARNATION]));
+    };
   }
 
   /** True while a handler, an init or a terminate of this worker has begun and not ended. */

@@ -85,8 +85,7 @@ export class ActorSelf implements NameRegistry, Relating {
     const placement = options?.worker === undefined
       ? thread.here
       : placementOf(thread, options.worker, () => worker);
-    const { low, high } = thread.spawn(behaviour, args, placement);
-    return thread.makeRef(low, high);
+    return thread.spawn(behaviour, args, placement);
   }
 
   actorOn<B extends AnyBehaviour>(node: string, name: string, behaviour: B): ActorRef<B> {

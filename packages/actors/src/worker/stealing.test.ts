@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import { u32 } from '../kinds.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
-import { spawnActor } from '../spawn.js';
 import { steppedSystem } from '../testing/index.js';
 import type { SteppedSystem } from '../testing/index.js';
 
@@ -69,8 +68,7 @@ describe('ACTORS-S2', () => {
     const { main, workers } = stepped;
     const placement = { thread: workers[0]?.thread.index ?? 0, isPinned: true };
     for (let n = 0; n < 10; n++) {
-      const { low, high } = spawnActor(main, Mobile, undefined, placement);
-      main.makeRef(low, high).as(Mobile).tell.add();
+      main.spawn(Mobile, undefined, placement).as(Mobile).tell.add();
       stepped.spawn(0, Settled).tell.add();
     }
     steal(stepped);

@@ -101,7 +101,7 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
 
   stop(index: number): void {
     this.home.thread.mail.handoffs.close();
-    this.lives.end(index, 'normal');
+    this.lives.stop(index);
   }
 
   /** Handles the hand-off of the present turn and those that follow, and ends the last turn. */

@@ -1,9 +1,11 @@
 /** Links and watches between nodes where the exit is early, or a node is full. */
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import type { ActorRef } from '../contract/ref.js';
 import { countDeadLetters } from '../dead-letters.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { ref, reply, u32, value } from '../kinds.js';
+import type { ActorRefObject } from '../ref-object.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
@@ -235,4 +237,76 @@ test('INCOMING-5, BOND-3: a node without blocks goes on with what needs none', a
   expect(await settled(nodes, other.ask.get())).toBe(1);
   expect(await settled(nodes, witness.ask.heard())).toEqual(['exited linkRefused']);
   expect(countDeadLetters(a.memory).waiting).toBe(1);
+});
+
+/** Links, unlinks and fails as it is told, and outlives the exits of others. */
+const Fickle = actor(import.meta.url, 'Fickle', {
+  state: { heard: u32 },
+  messages: { link: Other, unlink: Other, fail: Other, heard: reply(u32) },
+  receive: {
+    link: (self, { other }) => self.link(other),
+    unlink: (self, { other }) => void self.unlink(other),
+    fail: () => { throw new Error('as told'); },
+    heard: (self, message) => message.reply(self.state.heard),
+  },
+  exited: (self) => void (self.state.heard += 1),
+});
+
+const DEEDS = [
+  '', 'link', 'unlink', 'link unlink', 'unlink link', 'link fail', 'fail link',
+  'unlink link unlink',
+];
+
+/** Whether each of two actors is linked to the other, after deeds whose frames have crossed. */
+async function linksAfter(isLinked: boolean, deeds: readonly string[]): Promise<boolean[]> {
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Fickle], workers: 1 });
+  const systems = [nodes.system('a'), nodes.system('b')];
+  const tree = supervisor({ children: [child('x', Fickle)] });
+  const own: ActorRef<typeof Fickle>[] = [];
+  for (const system of systems) {
+    own.push((await settled(nodes, system.supervise('T', tree))).ref('x', Fickle));
+    system.main.names.register('x', own.at(-1) as ActorRef<typeof Fickle>);
+  }
+  const others = systems.map((system, n) => system.actorOn(n === 0 ? 'b' : 'a', 'x', Fickle));
+  await nodes.settle();
+  if (isLinked) own[0].tell.link({ other: others[0] });
+  await nodes.settle();
+  for (const [n, system] of systems.entries()) {
+    for (const deed of deeds[n].split(' ').filter((name) => name !== '')) {
+      own[n].tell[deed as 'link' | 'unlink' | 'fail']({ other: others[n] });
+      await system.settle().then(() => system.time.run(200)).then(() => system.settle());
+    }
+  }
+  await pass(nodes, 200, 100);
+  return systems.map(({ main }, n) =>
+    main.relations.linkedTo(own[n] as ActorRef as ActorRefObject).length > 0);
+}
+
+test.each([false, true])('BOND-4: frames that cross leave both ends or none (%s)', async (was) => {
+  const outcomes = new Set<boolean>();
+  for (const [n, first] of DEEDS.entries()) {
+    for (const second of DEEDS.slice(n)) {
+      const [here, there] = await linksAfter(was, [first, second]);
+      const isWanted = [first, second].every((deeds) => /\blink$/.test(deeds));
+      expect([first, second, here, there]).toEqual([first, second, there, here || isWanted]);
+      outcomes.add(here);
+    }
+  }
+  expect(outcomes.size).toBe(2);
+});
+
+test('BOND-4: when its end was acknowledged, the other actor can link again', async () => {
+  const { nodes, a, b } = cluster();
+  const witness = a.spawn(0, Witness);
+  const brief = b.spawn(0, Brief);
+  a.main.names.register('witness', witness);
+  b.main.names.register('brief', brief);
+  const other = a.actorOn('b', 'brief', Brief);
+  for (const deed of ['link', 'unlink'] as const) {
+    witness.tell[deed]({ other });
+    await nodes.settle();
+  }
+  brief.tell.linkAndFail({ other: b.actorOn('a', 'witness', Witness) });
+  await nodes.settle();
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['exited crashed']);
 });

@@ -8,6 +8,9 @@
  *   after: the other node may not watch the actor yet, or not know of the link at all. What a watch
  *   tells breaks links only if it is the actor's end.
  * BOND-3: a link that the other node has no room for breaks, with the reason `linkRefused`.
+ * BOND-4: the end of a link is acknowledged. Until then a link that the other node tells of is not
+ *   made, unless this one has linked again: the end, which crosses it, ends it there. So when no
+ *   frame is under way, two actors are linked on both nodes or on neither.
  */
 import { indexOfId } from '../actor-id.js';
 import { exitEvent, readExit } from '../exit-event.js';
@@ -72,12 +75,16 @@ export class Bonds {
   /** The other node has made or ended a link with an actor here. */
   changed(peer: Peer, own: IdWords, frame: Frame): void {
     const { thread, standIns } = this.#parts;
+    const other = { low: frame.fromLow, high: frame.fromHigh };
+    if (frame.kind === FrameKind.unlinked) return peer.unlinks.acknowledged(frame, other);
+    if (isEnd(frame.kind, frame.detail))
+      peer.send(FrameKind.unlinked, { ...other, fromLow: frame.low, fromHigh: frame.high });
     // Of an actor that has ended that node hears by its watch.
     if (frame.fromHigh >>> 16 !== peer.number || !thread.isAlive(own.low, own.high)) return;
-    if (frame.kind === FrameKind.unlink) {
-      for (const standIn of peer.standInsOf({ low: frame.fromLow, high: frame.fromHigh }))
-        this.#end(standIn, own, frame.detail);
-    } else if (!this.#link(peer, own, frame) && frame.detail === NO_EXIT) this.#refuse(peer, frame);
+    if (frame.kind === FrameKind.unlink)
+      for (const standIn of peer.standInsOf(other)) this.#end(standIn, own, frame.detail);
+    else if (peer.unlinks.crosses(frame, other)) return;
+    else if (!this.#link(peer, own, frame) && frame.detail === NO_EXIT) this.#refuse(peer, frame);
     // A stand-in passes links on, as it does mail.
     const passing = standIns.at(indexOfId(own.low));
     if (passing !== undefined) this.look(passing);
@@ -140,8 +147,9 @@ export class Bonds {
     const { thread } = this.#parts;
     const now = Atomics.load(thread.words, thread.blockOf(low) + ActorBlock.word.incarnation);
     const detail = exitEvent('linkRefused', true, now);
-    peer.send(FrameKind.unlink,
-      { low: fromLow, high: fromHigh, fromLow: low, fromHigh: high, detail });
+    const other = { low: fromLow, high: fromHigh };
+    peer.unlinks.told({ low, high }, other);
+    peer.send(FrameKind.unlink, { ...other, fromLow: low, fromHigh: high, detail });
   }
 
   /** False for a link of an actor that has just ended: it is told with the news of that. */
@@ -149,9 +157,17 @@ export class Bonds {
     const { thread, border } = this.#parts;
     const behaviour = thread.behaviourOf(own.low, own.high);
     if (behaviour < 0 && kind === FrameKind.link && exit === NO_EXIT) return false;
-    const { low: fromLow, high: fromHigh } = border.idHere(own);
+    const here = border.idHere(own);
+    const other = actor as IdWords; // `look` tells of no other stand-in
     const number = behaviour < 0 ? -1 : border.tell(peer, behaviour);
-    peer.send(kind, { ...actor, fromLow, fromHigh, number, detail: exit });
+    if (isEnd(kind, exit)) peer.unlinks.told(here, other);
+    else peer.unlinks.relinked(here, other);
+    peer.send(kind, { ...other, fromLow: here.low, fromHigh: here.high, number, detail: exit });
     return true;
   }
+}
+
+/** True for a frame after which there is no link. */
+function isEnd(kind: number, exit: number): boolean {
+  return kind === FrameKind.unlink || exit !== NO_EXIT;
 }

@@ -69,8 +69,10 @@ export const FrameKind = Object.freeze({
   unresolved: 27,
   /** That is `fromLow`, `fromHigh`; with 0 there is none, as in `missing`. */
   resolved: 28,
+  /** Acknowledges an `unlink`, or a `link` with an exit, of the same two actors (BOND-4). */
+  unlinked: 29,
   /** This word and a payload: another `tell` with the head of the one before, which has no rest. */
-  repeat: 29,
+  repeat: 30,
 });
 
 /** One frame. What its kind does not use is 0. */

@@ -3,6 +3,7 @@ import type { Neighbour, ClusterSeat } from '../contract/cluster.js';
 import type { IdWords } from '../spawn.js';
 import type { Frame, PlainTell } from './frame.js';
 import type { Pack, PackTarget, Parcel } from './pack.js';
+import { Unlinks } from './unlinks.js';
 
 /** Bytes that wait for a node before its mail waits in the mailboxes here. */
 const BUFFERED_BYTES_MAX = 2 ** 23;
@@ -51,6 +52,7 @@ export class Peer implements PackTarget {
   readonly standIns = new Map<number, readonly StandIn[]>();
   /** The last ENDED_MAX stand-ins that ended, by `idKey` of their actors; all that end with it. */
   readonly ended = new Map<number, StandIn>();
+  readonly unlinks = new Unlinks();
   /** Watches actors of this node on its behalf (watches.ts); made at the first. */
   deputy: IdWords | undefined;
   /** Bytes of all parcels so far. */

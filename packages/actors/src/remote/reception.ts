@@ -92,6 +92,7 @@ export class Reception {
       case FrameKind.watch:
       case FrameKind.link:
       case FrameKind.unlink:
+      case FrameKind.unlinked:
       case FrameKind.signal:
         if (own !== undefined) this.#handleOwn(peer, own, frame);
         return;

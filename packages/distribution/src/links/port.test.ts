@@ -162,7 +162,7 @@ describe('a port', () => {
     });
     await expect(pass((await open('a')).service('s').connect('new', NOBODY))).rejects
       .toMatchObject({
-        message: 'cannot connect to new: it speaks version 9 of the protocol, this node version 5',
+        message: 'cannot connect to new: it speaks version 9 of the protocol, this node version 6',
         cause: { code: 'DISTRIBUTION_PROTOCOL_DIFFERS' },
       });
   });

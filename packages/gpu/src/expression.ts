@@ -112,8 +112,10 @@ const two = (kind: ElementFunction): Two => (x, y) => apply(kind, x, y);
 const [add, multiply, divide, exp, erf] =
   [two('add'), two('multiply'), two('divide'), one('exp'), one('erf')];
 const negate: One = (x) => multiply(x, -1);
-/** The minimum changes no result; it ends the gradient where that would be 0 · ∞. */
-const onePlusExp: One = (x) => add(1, exp(apply('minimum', x, EXP_MAX)));
+/** The f32 before EXP_MAX. */
+const EXP_FINITE_MAX = EXP_MAX - 2 ** -17;
+/** The pick changes no result; it ends the gradient where that would be 0 · ∞, and not at NaN. */
+const onePlusExp: One = (x) => add(1, exp(apply('pick', x, EXP_FINITE_MAX, EXP_MAX, x)));
 
 export const element: ElementFunctions = Object.freeze({
   add,

@@ -36,6 +36,10 @@ test.each(['sigmoid', 'silu'] as const)('%s has a gradient where e^−x overflow
   for (const slope of slopes) expect(Math.abs(slope)).toBeLessThan(1e-30);
 });
 
+test.each(['sigmoid', 'silu'] as const)('the gradient of %s at NaN is NaN', (name) => {
+  expect(run([1], [NaN], gradientOf(mapOf(name)))[1]).toEqual([NaN]);
+});
+
 test.each<[string, number, Build]>([
   ['reduce', 3, (t, a) => t.reduce(a, 'max')],
   ['the gradient of reduce', 1, gradientOf((t, a) => t.reduce(a, 'sum'))],

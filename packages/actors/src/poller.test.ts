@@ -4,7 +4,7 @@ import { Poller } from './poller.js';
 /** A thread on a CPU where a yield takes a given time. */
 class Scene {
   nowMs = 0;
-  yieldMs = 0.125;
+  yieldMs = 0.25;
   yields = 0;
   readonly poller = new Poller({ monotonicMs: () => this.nowMs }, () => {
     this.nowMs += this.yieldMs;
@@ -23,7 +23,7 @@ class Scene {
   }
 }
 
-test('POLLER-1: a wait is polled for 0.3 ms, and work begins a new one', () => {
+test('POLLER-1: a wait is polled for 0.7 ms, and work begins a new one', () => {
   const { poller } = new Scene();
   expect([poller.wait(), poller.wait()]).toEqual([true, true]);
   poller.found();

@@ -9,7 +9,7 @@
 import type { Clock } from '@ganglion/runtime/contract';
 
 /** More than a round trip between nodes whose threads sleep, or polling would never set in. */
-export const POLL_MS = 0.3;
+export const POLL_MS = 0.7;
 /** Less than the time slice of a thread that computes. A sleeper need not wait for its end. */
 const YIELD_MS_MAX = 1;
 const PAUSE = Object.freeze({ minMs: 0.05, maxMs: 250, afterMiss: 2, afterHit: 0.95 });

@@ -99,6 +99,36 @@ describe('checkpoints', () => {
     expect(await readCheckpoint(memoryStorage(), 'x')).toBe(undefined);
   });
 
+  it('CHECKPOINT-3: tells a lost manifest from one that was never written', async () => {
+    const storage = memoryStorage();
+    const consensus = single({ id: 'test' });
+    const { store, names } = createStore(3);
+    const checkpoints = new Checkpoints(storage, consensus);
+    await consensus.stop();
+    await expect(checkpoints.write(readState(store, names), facts(3))).rejects.toThrow('stopped');
+    expect(await storage.list('checkpoint/step-')).toHaveLength(1);
+    expect(await readCheckpoint(storage, 'x')).toBe(undefined);
+    await writeOne(storage);
+    await storage.remove('checkpoint/manifest.json');
+    await expect(readCheckpoint(storage, 'x')).rejects.toThrow(
+      'x/checkpoint/manifest.json is corrupt: the file is missing');
+  });
+
+  it('CHECKPOINT-2: removes no file of others', async () => {
+    const storage = memoryStorage();
+    await storage.replace('checkpoint/step-1.pt', new Uint8Array(1));
+    await writeOne(storage);
+    expect(await storage.list('')).toContain('checkpoint/step-1.pt');
+  });
+
+  it('refuses a manifest with another step than its file has', async () => {
+    const storage = memoryStorage();
+    await writeOne(storage);
+    await alter(storage, 'checkpoint/manifest', (bytes) =>
+      encodeManifest({ ...decodeManifest(bytes, 'x'), step: 2 }));
+    await expect(readCheckpoint(storage, 'x')).rejects.toThrow('of step 3, the manifest says 2');
+  });
+
   it('refuses a file that is cut, changed or gone, naming it', async () => {
     const changes: readonly ((bytes: Uint8Array) => Uint8Array)[] = [
       (bytes) => bytes.slice(0, -1),

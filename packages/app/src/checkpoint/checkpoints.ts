@@ -4,6 +4,8 @@
  *
  * CHECKPOINT-1: at every instant the manifest names a complete file, or there is no manifest.
  * CHECKPOINT-2: a file that the manifest does not name is removed after the next commit.
+ * CHECKPOINT-3: until the first manifest is written a mark says so. Without both, a file is one
+ *   whose manifest was lost, and no run begins anew over it.
  */
 import { createHash } from 'node:crypto';
 
@@ -19,6 +21,8 @@ import type { NamedTensor } from './safetensors.js';
 /** Folder of the checkpoint within the run's storage. */
 export const CHECKPOINT_FOLDER = 'checkpoint';
 const MANIFEST = `${CHECKPOINT_FOLDER}/manifest.json`;
+const FIRST = `${CHECKPOINT_FOLDER}/first`;
+const STEP_FILE = /\/step-\d+\.safetensors$/;
 
 /** What is known of a checkpoint before its file is written. */
 export type CheckpointFacts = Omit<CheckpointManifest, 'format' | 'file' | 'sha256'>;
@@ -49,6 +53,8 @@ export class Checkpoints {
     const bytes = encodeSafetensors({ metadata: { step: String(facts.step) }, tensors });
     const file = `step-${facts.step}.safetensors`;
     const manifest: CheckpointManifest = { format: 1, file, sha256: sha256(bytes), ...facts };
+    const isFirst = (await this.#storage.read(MANIFEST)) === undefined;
+    if (isFirst) await this.#storage.replace(FIRST, new Uint8Array(0));
     await this.#storage.replace(`${CHECKPOINT_FOLDER}/${file}`, bytes);
     await this.#applyTo(await this.#consensus.propose(encodeManifest(manifest)));
     return manifest;
@@ -66,8 +72,9 @@ export class Checkpoints {
   }
 
   async #removeOthers(kept: string): Promise<void> {
-    const names = await this.#storage.list(`${CHECKPOINT_FOLDER}/step-`);
-    const others = names.filter((name) => name !== `${CHECKPOINT_FOLDER}/${kept}`);
+    const names = await this.#storage.list(`${CHECKPOINT_FOLDER}/`);
+    const others = names.filter((name) =>
+      name === FIRST || (STEP_FILE.test(name) && name !== `${CHECKPOINT_FOLDER}/${kept}`));
     await Promise.all(others.map((name) => this.#storage.remove(name)));
   }
 }
@@ -82,7 +89,11 @@ export async function readCheckpoint(
   where: string,
 ): Promise<LoadedCheckpoint | undefined> {
   const text = await storage.read(MANIFEST);
-  if (text === undefined) return undefined;
+  if (text === undefined) {
+    const names = await storage.list(`${CHECKPOINT_FOLDER}/`);
+    if (names.includes(FIRST) || !names.some((name) => STEP_FILE.test(name))) return undefined;
+    throw corrupt(`${where}/${MANIFEST}`, 'the file is missing');
+  }
   const manifest = decodeManifest(text, `${where}/${MANIFEST}`);
   const path = `${where}/${CHECKPOINT_FOLDER}/${manifest.file}`;
   const bytes = await storage.read(`${CHECKPOINT_FOLDER}/${manifest.file}`);
@@ -91,7 +102,11 @@ export async function readCheckpoint(
   if (found !== manifest.sha256) {
     throw corrupt(path, `its SHA-256 is ${found}, the manifest says ${manifest.sha256}`);
   }
-  return { manifest, tensors: decodeSafetensors(bytes).tensors };
+  const { metadata, tensors } = decodeSafetensors(bytes);
+  if (metadata['step'] !== String(manifest.step)) {
+    throw corrupt(path, `it is of step ${metadata['step']}, the manifest says ${manifest.step}`);
+  }
+  return { manifest, tensors };
 }
 
 function corrupt(path: string, what: string): AppError {

@@ -55,11 +55,7 @@ export async function prepare(
   const plan = planRun(definition, workers, device);
   const folder = new RunFolder({ runs: options.runs, name: options.name ?? nameOf(module) });
   const exists = await folder.exists();
-  if (exists && !options.resume) {
-    const message = `the run ${folder.shown} exists already; continue it with --resume, or ` +
-      'choose another name with --name';
-    throw new AppError('APP_RUN_EXISTS', message);
-  }
+  if (exists && !options.resume) throw folder.taken();
   if (!exists && options.resume) {
     throw new AppError('APP_RUN_MISSING', `there is no run ${folder.shown} to resume`);
   }
@@ -109,6 +105,11 @@ export async function createStore(setup: Setup, arena: HostArena): Promise<Begun
     ? await readCheckpoint(folder.storage, folder.shown)
     : undefined;
   if (checkpoint === undefined) {
+    if (options.resume && (await folder.readSummary()) !== undefined) {
+      const message = `the run ${folder.shown} has ended, and its checkpoint is missing; ` +
+        'delete the run to train anew';
+      throw new AppError('APP_CHECKPOINT_CORRUPT', message);
+    }
     const store = Store.create(arena, plan.blocks, 0);
     fillInitialWeights(store, plan.network.parameters, definition.seed);
     return { store, openLine: { steps: 0, lossSum: 0 } };

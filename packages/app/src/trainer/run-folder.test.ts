@@ -17,6 +17,21 @@ beforeAll(async () => {
 afterAll(() => rm(runs, { recursive: true, force: true }));
 
 describe('run folder', () => {
+  it('RUN-3: is not taken for a new run when another has ended in it meanwhile', async () => {
+    const [slow, quick] = [1, 2].map(() => new RunFolder({ runs, name: 'raced' }));
+    const release = await quick.lockNew();
+    await quick.beginMetrics(0);
+    await release();
+    await expect(slow.lockNew()).rejects.toThrow('raced exists already');
+    expect(await slow.storage.list('')).toEqual(['metrics.jsonl']);
+  });
+
+  it.each(['{', '{}', 'null'])('has no summary if the file holds %s', async (text) => {
+    const folder = new RunFolder({ runs, name: 'damaged' });
+    await folder.storage.replace('summary.json', new TextEncoder().encode(text));
+    expect(await folder.readSummary()).toBe(undefined);
+  });
+
   it('makes nothing until something is written', async () => {
     const folder = new RunFolder({ runs, name: 'quiet' });
     expect(await folder.exists()).toBe(false);
@@ -80,8 +95,8 @@ describe('run folder', () => {
     const second = new RunFolder({ runs, name: 'twice' });
     await expect(second.lock()).rejects.toMatchObject({
       code: 'APP_RUN_BUSY',
-      message: `the run ${second.shown} is being trained by process ${process.pid}; wait for it ` +
-        'or choose another name',
+      message: `the run ${second.shown} is being trained by process ${process.pid}; wait for it,` +
+        ' choose another name, or remove the file running there if that process trains nothing',
     });
     await release();
     await (await second.lock())();

@@ -36,6 +36,8 @@ export interface MetricsLine {
 const NAME = /^[A-Za-z0-9_-][A-Za-z0-9._-]{0,63}$/;
 const METRICS = 'metrics.jsonl';
 const SUMMARY = 'summary.json';
+const SUMMARY_FIELDS: readonly (keyof TrainSummary)[] =
+  ['accuracy', 'steps', 'restarts', 'seconds', 'weightsHash', 'profile'];
 const LOCK = 'running';
 const METRICS_BYTES_MAX = 2 ** 28;
 /** A checkpoint is one of the two generations in an arena of 4 GiB. */
@@ -88,9 +90,27 @@ export class RunFolder {
       throw new AppError('APP_OPTION_INVALID', message, { cause: error });
     }
     if (attempt.kind === 'taken') return attempt.release;
-    const message = `the run ${this.shown} is being trained by ${attempt.holder}; wait for it or ` +
-      'choose another name';
+    const message = `the run ${this.shown} is being trained by ${attempt.holder}; wait for it, ` +
+      `choose another name, or remove the file ${LOCK} there if that process trains nothing`;
     throw new AppError('APP_RUN_BUSY', message);
+  }
+
+  /**
+   * `lock` for a run that begins: another may have come and gone since `exists` was false.
+   * @throws AppError APP_RUN_BUSY, APP_RUN_EXISTS
+   */
+  async lockNew(): Promise<() => Promise<void>> {
+    const release = await this.lock();
+    if ((await this.storage.list(METRICS)).length === 0) return release;
+    await release();
+    throw this.taken();
+  }
+
+  /** Says that the run exists already. */
+  taken(): AppError {
+    const message = `the run ${this.shown} exists already; continue it with --resume, or ` +
+      'choose another name with --name';
+    return new AppError('APP_RUN_EXISTS', message);
   }
 
   /** Begins metrics.jsonl: with nothing, or with the lines up to `step` of the run before. */
@@ -122,11 +142,13 @@ export class RunFolder {
     await this.storage.replace(SUMMARY, new TextEncoder().encode(text));
   }
 
-  /** The summary of a run that has ended, or `undefined`. */
+  /** The summary of a run that has ended. One that is damaged is none: it can be made again. */
   async readSummary(): Promise<TrainSummary | undefined> {
     const bytes = await this.storage.read(SUMMARY);
     if (bytes === undefined) return undefined;
-    return JSON.parse(new TextDecoder().decode(bytes)) as TrainSummary;
+    const summary = parsed(new TextDecoder().decode(bytes));
+    const isWhole = SUMMARY_FIELDS.every((name) => summary?.[name] !== undefined);
+    return isWhole ? (summary as object as TrainSummary) : undefined;
   }
 
   /** Removes the summary of a run that goes on. */
@@ -144,11 +166,15 @@ export async function freeName(options: RunFolderOptions): Promise<string> {
 }
 
 function stepOf(line: string): number | undefined {
+  const step = parsed(line)?.['step'];
+  return typeof step === 'number' ? step : undefined;
+}
+
+function parsed(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
-    const { step } = JSON.parse(line) as { readonly step?: unknown };
-    return typeof step === 'number' ? step : undefined;
+    return (JSON.parse(text) as Record<string, unknown> | null) ?? undefined;
   } catch {
-    // The last line of a run that was killed in the middle of a write.
+    // Such as the last line of a run that was killed in the middle of a write.
     return undefined;
   }
 }

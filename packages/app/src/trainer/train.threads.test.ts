@@ -12,6 +12,7 @@ const HERE = import.meta.url;
 const SMALL = new URL('../../dist/fixtures/small.js', HERE);
 const OTHER = new URL('../../dist/fixtures/other.js', HERE);
 const GPT = new URL('../../dist/fixtures/tiny-gpt.js', HERE);
+const DIVERGING = new URL('../../dist/fixtures/diverging.js', HERE);
 const STEPS = 240;
 
 let runs = '';
@@ -48,6 +49,12 @@ async function refusal(options: TrainOptions, script: URL = SMALL): Promise<AppE
 }
 
 describe('a supervised run', { tags: 'long' }, () => {
+  it('says once that its loss is no number', async () => {
+    const { events } = await run({ workers: 1 }, DIVERGING);
+    const notes = events.flatMap((event) => (event.kind === 'note' ? [event.text] : []));
+    expect(notes.filter((text) => /^the loss of step \d+ is (NaN|Inf)/.test(text))).toHaveLength(1);
+  });
+
   it('NUMERICS-N3: gives a GPT the bits of the run without actors, on two workers', async () => {
     const { tinyGpt } = (await import(GPT.href)) as typeof import('../fixtures/tiny-gpt.js');
     const kills = [{ child: 'Model/layers/residual-1', atStep: 20 }];
@@ -281,6 +288,9 @@ describe('a run folder', { tags: 'long' }, () => {
     expect(error.code).toBe('APP_CHECKPOINT_CORRUPT');
     expect(error.message).toMatch(/step-30.safetensors is corrupt: its SHA-256 is/);
     expect(await readFile(path)).toEqual(cut);
+    await rm(join(runs, 'corrupt', 'checkpoint'), { recursive: true });
+    const gone = await refusal({ name: 'corrupt', resume: true });
+    expect(gone.message).toMatch(/has ended, and its checkpoint is missing/);
   });
 });
 

@@ -133,7 +133,7 @@ async function runOn(system: ActorSystem, parts: RunParts): Promise<TrainResult>
   const tree = await startRunTree(system, setup);
   for (const { child } of options.kills) tree.actorAt(child);
   await loadData(tree);
-  const release = options.resume ? undefined : await folder.lock();
+  const release = options.resume ? undefined : await folder.lockNew();
   const consensus = single({ id: 'local', storage: folder.storage });
   try {
     const node = await thisMachine(runtime, device);

@@ -81,6 +81,7 @@ export class TrainingRun {
   #redone = 0;
   #isFull = false;
   #loss = Number.NaN;
+  #hasDiverged = false;
   #accuracy = 0;
   #evaluatedStep = -1;
   #checkpointStep: number;
@@ -220,11 +221,20 @@ export class TrainingRun {
     for (let step = from + 1; step <= to; step += 1) {
       const stepLoss = store.lossOf(step);
       sum += stepLoss;
+      if (!Number.isFinite(stepLoss)) this.#diverge(step, stepLoss);
       const loss = this.#lines.add(step, stepLoss);
       if (loss !== undefined) ended.push({ step, loss });
     }
     if (to > from) this.#loss = sum / (to - from);
     return ended;
+  }
+
+  /** Says so once. The run goes on, as IEEE 754 has it. */
+  #diverge(step: number, loss: number): void {
+    if (this.#hasDiverged) return;
+    this.#hasDiverged = true;
+    const text = `the loss of step ${step} is ${loss}; is the learning rate too high?`;
+    this.#parts.options.observer.onEvent({ kind: 'note', text });
   }
 
   #report(step: number): void {

@@ -40,6 +40,7 @@ describe('arguments', () => {
     ['--wrokers 2', /^unknown option --wrokers; known are --workers, --threads/],
     ['-w 2', /^unknown option -w; known are/],
     ['--workers', /^--workers needs a value$/],
+    ['--name --resume', /^--name needs a value$/],
     ['--workers=', /^--workers needs a value$/],
     ['--workers two', /^--workers is "two", it must be an integer from 1 to 1024$/],
     ['--workers 0', /^--workers is "0", it must be an integer from 1 to 1024$/],

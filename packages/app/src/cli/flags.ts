@@ -24,7 +24,9 @@ export class Flags<Kinds extends FlagKinds> {
     const positionals: string[] = [];
     for (const token of tokens) {
       if (token.kind === 'positional') positionals.push(token.value);
-      if (token.kind === 'option') this.#take(kinds, token.name, token.rawName, token.value);
+      if (token.kind !== 'option') continue;
+      const isNextOption = token.inlineValue === false && token.value.startsWith('--');
+      this.#take(kinds, token.name, token.rawName, isNextOption ? undefined : token.value);
     }
     this.positionals = positionals;
   }

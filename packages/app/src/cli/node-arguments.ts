@@ -71,7 +71,11 @@ function linesOf(file: string): readonly string[] {
   return Object.entries(given).flatMap(([name, value]) => {
     if (value === true) return [`--${name}`];
     if (value === false) return [];
-    return [`--${name}=${Array.isArray(value) ? value.join(',') : String(value)}`];
+    const parts: readonly unknown[] = [value].flat();
+    if (parts.some((part) => typeof part === 'object')) {
+      throw usage(`--config ${file}: ${name} must be a text, a number or a list of them`);
+    }
+    return [`--${name}=${parts.join(',')}`];
   });
 }
 
@@ -92,6 +96,9 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
   const help = line.has('help');
   const id = text('id') ?? '';
   if (id === '' && !help) throw usage('node needs --id, a name of its own in the cluster');
+  if (text('folder') === undefined && /[/\\]|^\.\.?$/.test(id)) {
+    throw usage(`--id ${id} is no name of a folder; give --folder as well`);
+  }
   const workers = integer('workers', WORKERS_MAX);
   const secretFile = text('secret-file');
   const listen = text('listen') ?? LISTEN;

@@ -23,8 +23,8 @@ export function sentenceOf(error: unknown): string {
 }
 
 /**
- * Trains with progress on `terminal` and ends it with the summary. The first Ctrl-C ends the run
- * after the steps in hand, with a checkpoint; the second at once.
+ * Trains with progress on `terminal` and ends it with the summary. The first Ctrl-C or `kill`
+ * ends the run after the steps in hand, with a checkpoint; the second at once.
  */
 export async function trainOnTerminal(
   script: string | URL,
@@ -36,7 +36,7 @@ export async function trainOnTerminal(
     if (interrupt.signal.aborted) process.exit(ExitStatus.interrupted);
     interrupt.abort();
   };
-  process.on('SIGINT', onInterrupt);
+  process.on('SIGINT', onInterrupt).on('SIGTERM', onInterrupt);
   try {
     const { signal } = interrupt;
     const result = await train(script, { signal, observer: terminal, ...options });
@@ -52,7 +52,7 @@ export async function trainOnTerminal(
     return result;
   } finally {
     terminal.end();
-    process.off('SIGINT', onInterrupt);
+    process.off('SIGINT', onInterrupt).off('SIGTERM', onInterrupt);
   }
 }
 

@@ -1,4 +1,5 @@
 /** Secrets are named by their files, and read on the thread that uses them. */
+import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 
 import type { MutualTlsOptions } from '@ganglion/runtime';
@@ -30,4 +31,14 @@ export async function readTls(files: TlsFiles): Promise<MutualTlsOptions> {
     key: await readCredential('key', files.keyFile),
     authority: await readCredential('authority', files.authorityFile),
   };
+}
+
+/**
+ * A node with a certificate that is out of date would start, and be refused by all others.
+ * @throws AppError APP_OPTION_INVALID
+ */
+export function requireInDate(certificate: string, wallMs: number): void {
+  const { validFrom, validTo } = new X509Certificate(certificate);
+  if (wallMs >= Date.parse(validFrom) && wallMs <= Date.parse(validTo)) return;
+  throw invalid(`the certificate is valid from ${validFrom} to ${validTo}, and not now`);
 }

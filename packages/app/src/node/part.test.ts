@@ -1,8 +1,12 @@
+import { X509Certificate } from 'node:crypto';
+import { rootCertificates } from 'node:tls';
+
 import { swimPresets } from '@ganglion/distribution';
 import { expect, it } from 'vitest';
 
 import { parseNodeArguments } from '../cli/node-arguments.js';
 import { dns, etcd, gpus, phiAccrual, raft, seedFile, swim, tcp } from './index.js';
+import { requireInDate } from './credentials.js';
 import { placeOf } from './options.js';
 import { makePart } from './part.js';
 import type { NodePart, PartContext, PartProducts } from './part.js';
@@ -53,6 +57,21 @@ it('what cannot be a node is refused before a thread starts', () => {
   expect(() => placeOf({ ...NODE, transport: tcp(), secretFile: 's' })).toThrow('both given');
   expect(() => placeOf({ ...NODE, id: 'leastLoaded' })).toThrow('is a placement');
   expect(() => swim({ detector: phiAccrual as never })).toThrow('must be plain data');
+});
+
+it('a certificate is refused before and after its dates', () => {
+  const [certificate = ''] = rootCertificates;
+  const { validFrom, validTo } = new X509Certificate(certificate);
+  const at = (wallMs: number) => (): void => requireInDate(certificate, wallMs);
+  expect(at(Date.parse(validTo))).not.toThrow();
+  for (const wallMs of [Date.parse(validFrom) - 1, Date.parse(validTo) + 1])
+    expect(at(wallMs)).toThrow(`valid from ${validFrom} to ${validTo}, and not now`);
+});
+
+it('an id that is a path names no folder', () => {
+  const line = ['node', '--id=../a'];
+  expect(() => parseNodeArguments(line)).toThrow('is no name of a folder');
+  expect(parseNodeArguments([...line, '--folder=f']).options.id).toBe('../a');
 });
 
 it('the command line chooses parts', () => {

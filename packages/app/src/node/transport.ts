@@ -4,9 +4,10 @@ import { isIPv4 } from 'node:net';
 import {
   mutualTls, sharedSecret, tcpTransport, unixTransport, wsTransport,
 } from '@ganglion/runtime';
-import type { SecuredTransportOptions, SocketTransportOptions } from '@ganglion/runtime';
+import type { SecuredTransportOptions, Security, SocketTransportOptions } from '@ganglion/runtime';
+import type { Clock } from '@ganglion/runtime/contract';
 
-import { readCredential, readTls } from './credentials.js';
+import { readCredential, readTls, requireInDate } from './credentials.js';
 import type { TlsFiles } from './credentials.js';
 import { nodePart } from './part.js';
 import type { NodePart, PartContext, PartFactory } from './part.js';
@@ -38,15 +39,22 @@ function isLocal(address: string): boolean {
   return host === 'localhost' || host === '[::1]' || (isIPv4(host) && host.startsWith('127.'));
 }
 
+async function certified(files: TlsFiles, clock: Clock): Promise<Security> {
+  const texts = await readTls(files);
+  const security = mutualTls(texts);
+  requireInDate(texts.certificate, clock.wallMs());
+  return security;
+}
+
 async function secured(
   { secretFile, tls, ...limits }: TransportPartOptions,
-  { listen, publicAddress }: PartContext,
+  { listen, publicAddress, clock }: PartContext,
 ): Promise<SecuredTransportOptions> {
   if (secretFile !== undefined && tls !== undefined) {
     throw invalid('a secret file and certificates were both given');
   }
   const security = secretFile === undefined
-    ? tls && mutualTls(await readTls(tls))
+    ? tls && (await certified(tls, clock))
     : sharedSecret(await readCredential('secret', secretFile));
   if (security === undefined && !isLocal(listen)) {
     throw invalid(

@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from 'node:crypto';
 import { connect as connectSocket } from 'node:net';
 import { connect, createSecureContext } from 'node:tls';
 import { inspect } from 'node:util';
@@ -14,6 +15,7 @@ import type { Security } from './security.js';
 import { tcpTransport } from './stream.js';
 import { wsTransport } from './ws.js';
 
+const PEM = { type: 'pkcs8', format: 'pem' } as const;
 const SECRET = 'a secret of 24 bytes....';
 
 /** What a peer may come with. */
@@ -144,6 +146,7 @@ describe('what is secret', () => {
     ['a certificate that is none', { certificate: 'none' }],
     ['a key that is none', { key: 'none' }],
     ['an authority that is none', { authority: 'none' }],
+    ['a key of another algorithm', { key: generateKeyPairSync('ed448').privateKey.export(PEM) }],
     ['the key of another', { key: certified('stranger').key }],
   ])('RUNTIME_OPTION_INVALID: %s', (_name, wrong) => {
     expect(() => mutualTls({ ...certified('member'), ...wrong })).toThrow(

@@ -3,7 +3,7 @@
  * both have or with certificates of one authority. What an end has to keep secret is in private
  * fields and in OpenSSL, and reaches no error, log or inspection.
  */
-import { constants, hkdfSync, X509Certificate } from 'node:crypto';
+import { createPrivateKey, constants, hkdfSync, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import type { ConnectionOptions, TlsOptions, TLSSocket } from 'node:tls';
 
@@ -105,6 +105,9 @@ export function mutualTls({ certificate, key, authority }: MutualTlsOptions): Se
   try {
     const secureContext = createSecureContext(own);
     void new X509Certificate(authority); // the context passes over an authority that is none
+    // It also passes over a key of another algorithm than the certificate's.
+    if (!new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key)))
+      throw Object.assign(new Error('not its key'), { code: 'KEY_VALUES_MISMATCH' });
     // A certificate proves membership; those of a cluster name no hosts.
     return new TlsSecurity('mutualTls', { secureContext, checkServerIdentity: () => undefined }, {
       ...own, requestCert: true, rejectUnauthorized: true,

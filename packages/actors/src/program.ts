@@ -11,7 +11,6 @@ import {
   askMaker, fieldsChecker, fieldsOpener, fieldsRequester, fieldsTeller, referenceTeller, tellMaker,
 } from './generated/senders.js';
 import type { Opener, Requester, SendScope, TargetMaker, Teller } from './generated/senders.js';
-import { strideOf } from './generated/series.js';
 import { stateWriter } from './generated/states.js';
 import type { StateWriter } from './generated/states.js';
 import { EXPIRED, viewClass } from './generated/views.js';
@@ -28,6 +27,7 @@ import type { References } from './references.js';
 import { ACTOR_HEAP_SIZE_MAX, INLINE_BYTES } from './limits.js';
 import { layoutFields, layoutMessage, refsOf } from './message-layout.js';
 import type { FieldsLayout, MessageLayout } from './message-layout.js';
+import { strideOf } from './series.js';
 
 /** The ways to send one message. */
 export interface Senders {

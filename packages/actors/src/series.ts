@@ -9,8 +9,11 @@
  * SERIES-2: a series stays at the head of its list while a message other than its last is in hand.
  *   Such a message ends by one store, of the position. The last one is a message like all others.
  * SERIES-3: who takes letters back makes no series, for each letter needs a slot (RETURN-1).
+ * SERIES-4: a series from another node (BURST-3) may reach the next actor of its block, as any mail
+ *   of another thread may. All of it is refused then.
  */
 import { MessageSlot } from './layouts.js';
+import { INLINE_BYTES } from './limits.js';
 import { SERIES } from './phases.js';
 
 /** Most messages of a series. 2^n. */
@@ -21,6 +24,16 @@ export const LAST_SHIFT = 18;
 
 /** The word of a series with the position of its first message that has not ended. */
 export const POSITION: number = MessageSlot.plain.askTicket;
+
+/** Words from one payload of a series to the next, so that fields of 8 bytes stay aligned. */
+export function strideOf({ bytes }: { readonly bytes: number }): number {
+  return bytes <= 4 ? bytes / 4 : 2 * Math.ceil(bytes / 8);
+}
+
+/** Most messages of a series with this stride. */
+export function seriesMax(stride: number): number {
+  return Math.min(SERIES_MAX, Math.floor(INLINE_BYTES / 4 / stride));
+}
 
 /** Where the slots are. */
 interface Slots {

@@ -68,7 +68,14 @@ export class Stamp {
     this.copy(at);
   }
 
-  /** The same with the last id. */
+  /** Takes up to `count` ids that follow the last, for a series. Returns how many. */
+  follow(count: number): number {
+    const taken = Math.min(count, this.untilCarry);
+    this.own[SEQUENCE_LOW] += taken;
+    return taken;
+  }
+
+  /** Stamps it with the last id. */
   copy(at: number): void {
     const { own, words } = this;
     const to = at + FIRST;

@@ -7,10 +7,12 @@ import type { AnyBehaviour, ExitReason } from './contract/behaviour.js';
 import type { SystemEvent } from './contract/system.js';
 import type { ActorTracer, TracedActor, TracedMessage } from './contract/tracing.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { SERIES } from './phases.js';
 import { stepwiseSenders, targetsOf } from './program.js';
 import type { CompiledMessage, Program } from './program.js';
 import type { ActorRefObject } from './ref-object.js';
 import { ownNode } from './remote/id.js';
+import { POSITION } from './series.js';
 import type { IdWords } from './spawn.js';
 import { ActorThread } from './thread.js';
 import type { ThreadParts } from './thread-parts.js';
@@ -94,8 +96,9 @@ export class TracedThread extends ActorThread {
     const program = this.programs[this.behaviourOf(low, words[at + header.toHigh])];
     const fromLow = words[at + header.fromLow];
     const sequenceHigh = words[at + header.idSequenceHigh];
-    const sequence =
-      (sequenceHigh & SEQUENCE_MASK) * LOW_RANGE + (words[at + header.idSequenceLow] >>> 0);
+    const position = (words[at + header.message] & SERIES) === 0 ? 0 : words[at + POSITION];
+    const sequenceLow = (words[at + header.idSequenceLow] >>> 0) + position;
+    const sequence = (sequenceHigh & SEQUENCE_MASK) * LOW_RANGE + sequenceLow;
     const life = sequenceHigh >>> LIFE_SHIFT;
     return {
       id: `${ownNode(this)}.${words[at + header.idThread]}.${life}.${sequence}`,

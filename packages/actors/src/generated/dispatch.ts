@@ -80,6 +80,8 @@ const slot = MessageSlot.plain;
 const { mailboxHead, mailboxTail, behaviour } = ActorBlock.plain;
 /** What a payload costs (ACTORS-S3). Fields are too few bytes to cost anything. */
 const CHARGE = `reductions -= words[at + ${slot.payloadBytes}] >> ${REDUCTION_SHIFT};`;
+/** The message is for an earlier actor of the block. */
+const IS_STALE = `words[at + ${slot.toLow}] !== low || words[at + ${slot.toHigh}] !== high`;
 /** Without its value a message by reference is no more than a slot. */
 const DROP_REFERENCE = `if ((header & ${~KIND_MASK}) === ${BY_REFERENCE}) {
   references.drop(slot);
@@ -121,13 +123,18 @@ export function dispatchOf(
       words[${mail.threadBlock + ThreadBlock.word.inHand}] = slot;
       let header = words[at + ${slot.message}];
       if ((header & ${SERIES}) !== 0) {
+        if (${IS_STALE}) {
+          do scope.discard(mail.take(block)); while (words[block + ${mailboxHead}] === slot);
+          next = words[block + ${mailboxHead}];
+          continue;
+        }
         header &= ${KIND_MASK};
         reductions = (series[header] ?? compileSeries(header))(self, index, slot, reductions) | 0;
         if (reductions < 0) break turn;
         if (reductions === 0) break;
       }
       ${takeOf(mail)}
-      if (words[at + ${slot.toLow}] !== low || words[at + ${slot.toHigh}] !== high) {
+      if (${IS_STALE}) {
         scope.discard(slot);
         continue;
       }

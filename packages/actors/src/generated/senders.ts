@@ -16,12 +16,13 @@ import { OUT_OF_LINE } from '../out-of-line.js';
 import { BY_REFERENCE } from '../phases.js';
 import { ActorRefObject } from '../ref-object.js';
 import type { References } from '../references.js';
+import { strideOf } from '../series.js';
 import { compileIn } from './compile.js';
 import type { GeneratedMemory } from './compile.js';
 import { HANDOFF_WORDS, handOffOf } from './handoffs.js';
 import { actor, blockOf, own, slotIn, slotWord } from './places.js';
 import { finishPost, Posted } from './posts.js';
-import { joinOf, strideOf } from './series.js';
+import { joinOf } from './series.js';
 import { GPU_REF_NAMES, WRITE } from './views.js';
 
 /** What openers need of their thread. */

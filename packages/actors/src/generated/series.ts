@@ -1,10 +1,8 @@
 /** Statements that add a tell to a series (../series.ts), and that handle one. */
 import { MessageSlot } from '../layouts.js';
-import { INLINE_BYTES } from '../limits.js';
 import type { Mailboxes } from '../mailbox.js';
-import type { FieldsLayout } from '../message-layout.js';
 import { SERIES } from '../phases.js';
-import { LAST_SHIFT, POSITION, SERIES_MAX } from '../series.js';
+import { LAST_SHIFT, POSITION, SERIES_MAX, seriesMax } from '../series.js';
 import { giveCredit } from './lists.js';
 import { actor, blockOf, header, own, slotIn, slotWord, stamped } from './places.js';
 
@@ -12,18 +10,13 @@ const PAYLOAD = MessageSlot.offset.inline / 4;
 const LAST_BITS = (SERIES_MAX - 1) << LAST_SHIFT;
 const SEQUENCE = stamped(MessageSlot.plain.idSequenceLow);
 
-/** Words from one payload of a series to the next, so that fields of 8 bytes stay aligned. */
-export function strideOf({ bytes }: FieldsLayout): number {
-  return bytes <= 4 ? bytes / 4 : 2 * Math.ceil(bytes / 8);
-}
-
 /**
  * Statements that add a tell for `low`, `high` to the slot that was posted last, to `low`, and
  * return whether they did (SERIES-1).
  * @param writes statements that write the payload at word `at`
  */
 export function joinOf(mail: Mailboxes, message: number, stride: number, writes: string): string {
-  const most = Math.min(SERIES_MAX, Math.floor(INLINE_BYTES / 4 / stride));
+  const most = seriesMax(stride);
   return `const block = ${blockOf(mail, 'low')};
     const slot = ${slotIn(mail, own.seriesSlot)};
     const at = ${slotWord(mail, 'slot')};
@@ -76,5 +69,6 @@ export function seriesOf(mail: Mailboxes, { stride, handle, after }: SeriesState
     for (let word = at + ${PAYLOAD}; word < at + ${PAYLOAD + stride}; word++)
       words[word] = words[word + last * ${stride}];
     ${header.message} &= ${~(SERIES | LAST_BITS)};
+    ${header.idSequenceLow} += last;
     return (spent - position) | 0;`;
 }

@@ -213,7 +213,7 @@ export class IncomingMail {
     try {
       const isUnnamedTell = frame.kind === FrameKind.tell && frame.number === 0;
       if (isUnnamedTell && isPlain(message) && frame.attachment === undefined)
-        this.#writePlainTells(own, frame);
+        this.#writePlainTells(own, frame, message);
       else this.#write(peer, own, frame, message);
       return true;
     } catch (error) {
@@ -232,7 +232,7 @@ export class IncomingMail {
   }
 
   /** @throws as `#write` does, of which this is what the most frequent message needs */
-  #writePlainTells(own: IdWords, frame: FrameReader): void {
+  #writePlainTells(own: IdWords, frame: FrameReader, shape: MessageShape): void {
     const thread = this.#thread;
     const message = frame.detail & MESSAGE_MASK;
     const slot = thread.mail.open(own.low, own.high, message, frame.payloadBytes);
@@ -241,7 +241,7 @@ export class IncomingMail {
       thread.mail.release(slot);
       throw new ActorsError('ACTORS_EXITED', 'the actor has ended');
     }
-    this.#bursts.put(own, message, frame);
+    this.#bursts.put(own, shape, frame);
   }
 
   /** @throws ActorsError for want of room, or ACTORS_EXITED; nothing is taken then */

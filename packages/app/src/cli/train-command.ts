@@ -1,6 +1,7 @@
 /** Trains a script with a person watching: what `ganglion train` and the quickstart do. */
 import { nodeClock } from '@ganglion/runtime';
 
+import type { RunEvent } from '../contract.js';
 import { AppError } from '../errors.js';
 import type { TrainOptions } from '../trainer/options.js';
 import { train } from '../trainer/train.js';
@@ -36,10 +37,16 @@ export async function trainOnTerminal(
     if (interrupt.signal.aborted) process.exit(ExitStatus.interrupted);
     interrupt.abort();
   };
-  process.on('SIGINT', onInterrupt).on('SIGTERM', onInterrupt);
+  const { observer = terminal } = options;
+  const onEvent = (event: RunEvent): void => {
+    // Until then there is nothing to keep, and `kill` ends the process as it ends any.
+    if (event.kind === 'started') process.on('SIGTERM', onInterrupt);
+    observer.onEvent(event);
+  };
+  process.on('SIGINT', onInterrupt);
   try {
     const { signal } = interrupt;
-    const result = await train(script, { signal, observer: terminal, ...options });
+    const result = await train(script, { signal, ...options, observer: { onEvent } });
     terminal.end();
     const { summary, heldOut, folder, step } = result;
     if (summary === undefined) {

@@ -163,12 +163,11 @@ export class Exchange {
       this.#incoming.answer(slot);
       slot = next;
     }
-    if (!this.#incoming.waits || this.#incoming.retry()) this.#stalls.end();
-    else this.#stalls.wait();
+    this.#stalls.retry(this.#incoming);
     const shipping = { ship: () => this.#ship(), hasMail: () => mail.notices.hasReady };
     shipCorked(shipping, this.#parts.poller);
     this.#peers.flush();
-    this.#looks.done(this.#waits);
+    this.#looks.done(this.#waits());
   }
 
   #ship(): boolean {
@@ -186,7 +185,7 @@ export class Exchange {
   }
 
   /** True while something waits for room. */
-  get #waits(): boolean {
+  #waits(): boolean {
     const waits = this.#incoming.waits || this.#outgoing.holds;
     return waits || this.#peers.all.some((peer) => peer.waits);
   }
@@ -336,7 +335,7 @@ export class Exchange {
     this.#reception.receive(from, parcel);
     this.#peers.flush();
     this.#parts.poller?.found();
-    if (this.isBusy || this.#waits) this.#looks.request();
+    if (this.isBusy || this.#waits()) this.#looks.request();
   }
 
   #returned(to: string, parcel: Parcel, cause: ReturnCause): void {

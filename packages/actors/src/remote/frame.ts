@@ -146,16 +146,16 @@ export function writePlainTell(view: DataView, at: number, tell: PlainTell): voi
   view.setInt32(at + 24, 0, true);
   view.setInt32(at + 28, tell.bytes, true);
   view.setInt32(at + 32, 0, true);
-  copyFields(tell, view, at + HEAD_BYTES);
+  copyFields(tell, tell.word, view, at + HEAD_BYTES);
 }
 
-/** The same behind a tell with the same head. */
-export function writeRepeat(view: DataView, at: number, tell: PlainTell): void {
+/** The same behind a tell with the same head, of the fields at `word`. */
+export function writeRepeat(view: DataView, at: number, tell: PlainTell, word: number): void {
   view.setInt32(at, FrameKind.repeat, true);
-  copyFields(tell, view, at + REPEAT_HEAD_BYTES);
+  copyFields(tell, word, view, at + REPEAT_HEAD_BYTES);
 }
 
-function copyFields({ words, word, bytes }: PlainTell, view: DataView, at: number): void {
+function copyFields({ words, bytes }: PlainTell, word: number, view: DataView, at: number): void {
   for (let n = 0; n < bytes >> 2; n++) view.setInt32(at + 4 * n, words[word + n], true);
 }
 
@@ -235,7 +235,7 @@ export class FrameReader implements Frame {
 
   /** Copies a payload of whole words that is no attachment, or that of a repeat so far ahead. */
   copyPayload(words: Int32Array, word: number, ahead = 0): void {
-    const offset = ahead * this.#repeatBytes;
+    const offset = ahead * this.#repeatBytes();
     for (let at = this.#payload, to = word; at < this.#rest; at += 4)
       words[to++] = this.#view.getInt32(at + offset, true);
   }
@@ -276,7 +276,7 @@ export class FrameReader implements Frame {
   countRepeats(max: number): number {
     const isBare = this.#rest === this.#end && this.attachment === undefined;
     if (this.kind !== FrameKind.tell || !isBare) return 0;
-    const stride = this.#repeatBytes;
+    const stride = this.#repeatBytes();
     let count = 0;
     for (let at = this.#end; count < max && at + stride <= this.#length; at += stride) {
       if (this.#view.getInt32(at, true) !== FrameKind.repeat) break;
@@ -287,14 +287,15 @@ export class FrameReader implements Frame {
 
   /** Goes on by repeats that were counted. */
   skipRepeats(count: number): void {
-    const bytes = count * this.#repeatBytes;
+    const bytes = count * this.#repeatBytes();
     this.#payload += bytes;
     this.#rest += bytes;
     this.#end += bytes;
     this.#count += count;
   }
 
-  get #repeatBytes(): number {
+  /** No getter: a private one is a call into the runtime in V8 11. */
+  #repeatBytes(): number {
     return REPEAT_HEAD_BYTES + this.#rest - this.#payload;
   }
 

@@ -39,7 +39,7 @@ import { ifRoom } from './stand-ins.js';
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const { askThread: ASK_THREAD, askTicket: ASK_TICKET, replySlot: REPLY_SLOT } = MessageSlot.plain;
 const MESSAGE_MASK = 0xffff;
-/** A node sends until it hears of it: the links have some 8 MiB more on their way. */
+/** A node sends until it hears of it: the links have some 16 MiB more on their way. */
 const PAUSE = Object.freeze({ runs: 1_024, frames: 16_384, bytes: 2 ** 22 });
 /** So many small messages keep an actor busy until the node has heard of it. */
 const RESUME = Object.freeze({ runs: 256, frames: 8_192, bytes: 2 ** 20 });

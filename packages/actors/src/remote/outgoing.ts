@@ -25,14 +25,13 @@ import type { Frame } from './frame.js';
 import type { Letters } from './letters.js';
 import type { Peer, StandIn } from './peer.js';
 import { RemoteAsks } from './remote-asks.js';
+import { sendRepeats } from './repeats.js';
 import type { Shapes } from './shapes.js';
 import type { StandIns } from './stand-ins.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
-const {
-  message: MESSAGE, toLow: TO_LOW, toHigh: TO_HIGH, askThread: ASK_THREAD, fromLow: FROM_LOW,
-  fromHigh: FROM_HIGH,
-} = MessageSlot.plain;
+const { message: MESSAGE, toLow: TO_LOW, toHigh: TO_HIGH, askThread: ASK_THREAD } =
+  MessageSlot.plain;
 const { mailboxHead, scheduled } = ActorBlock.plain;
 const { remoteStack } = ActorBlock.word;
 const MESSAGE_MASK = 0xffff;
@@ -167,19 +166,11 @@ export class OutgoingMail {
   /** Sends a tell, and those behind it that differ in their fields alone. */
   #sendPlainTells(standIn: StandIn, actor: IdWords, first: number, { bytes }: MessageShape): void {
     const thread = this.#thread;
-    const { words, mail } = thread;
-    const { peer, index } = standIn;
-    const block = thread.blockOf(index);
     const word = thread.payloadWord(first);
-    const detail = words[word - INLINE_WORD + MESSAGE] & MESSAGE_MASK;
-    const tell = { low: actor.low, high: actor.high, detail, words, word, bytes };
-    peer.sendPlainTell(tell);
-    for (; this.#left > 1 && words[block + mailboxHead] !== 0; this.#left--) {
-      tell.word = thread.payloadWord(words[block + mailboxHead]);
-      if (!isRepeat(words, tell.word - INLINE_WORD, word - INLINE_WORD)) break;
-      peer.repeat(tell);
-      thread.finish(mail.take(block));
-    }
+    const detail = thread.words[word - INLINE_WORD + MESSAGE] & MESSAGE_MASK;
+    const tell = { low: actor.low, high: actor.high, detail, words: thread.words, word, bytes };
+    standIn.peer.sendPlainTell(tell);
+    this.#left -= sendRepeats(thread.mail, standIn, tell, this.#left - 1);
     thread.finish(first);
   }
 
@@ -237,12 +228,4 @@ export class OutgoingMail {
 /** True if mail may go to the actor now. */
 function isOpen({ actor, isPaused, isMoving, peer }: StandIn): boolean {
   return actor !== undefined && !isPaused && !isMoving && peer.hasRoom;
-}
-
-/** True if the slots at two words have the same tell from one sender to one receiver. */
-function isRepeat(words: Int32Array, at: number, first: number): boolean {
-  return words[at + MESSAGE] === words[first + MESSAGE] && words[at + ASK_THREAD] === 0 &&
-    words[at + FROM_LOW] === words[first + FROM_LOW] &&
-    words[at + FROM_HIGH] === words[first + FROM_HIGH] &&
-    words[at + TO_LOW] === words[first + TO_LOW] && words[at + TO_HIGH] === words[first + TO_HIGH];
 }

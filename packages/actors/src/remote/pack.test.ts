@@ -100,7 +100,7 @@ function repeats(count: number): readonly Uint8Array[] {
   const words = Int32Array.from({ length: count }, (_, number) => number);
   const tell = { low: 5, high: 6, detail: 7, words, word: 0, bytes: 4 };
   pack.addPlainTell(target, tell);
-  for (let word = 1; word < count; word++) pack.repeat(target, { ...tell, word });
+  for (let word = 1; word < count; word++) pack.repeat(target, tell, word);
   pack.close();
   return packs;
 }

@@ -61,16 +61,16 @@ export class Pack {
     writePlainTell(this.#view, this.#reserve(target, HEAD_BYTES + tell.bytes), tell);
   }
 
-  /** Sends a tell with the head of the frame that was added last. */
-  repeat(target: PackTarget, tell: PlainTell): void {
+  /** Sends the tell that was added last again, with the fields at another word. */
+  repeat(target: PackTarget, tell: PlainTell, word: number): void {
     const at = this.#end;
     const end = at + REPEAT_HEAD_BYTES + tell.bytes;
     if (target !== this.#target || end > PACK_BYTES) {
-      this.addPlainTell(target, tell);
+      this.addPlainTell(target, { ...tell, word });
       return;
     }
     this.#end = end;
-    writeRepeat(this.#view, at, tell);
+    writeRepeat(this.#view, at, tell, word);
   }
 
   /** Where the next frame for a node is to be written. */

@@ -6,7 +6,7 @@ import type { Pack, PackTarget, Parcel } from './pack.js';
 import { Unlinks } from './unlinks.js';
 
 /** Bytes that wait for a node before its mail waits in the mailboxes here. */
-const BUFFERED_BYTES_MAX = 2 ** 23;
+const BUFFERED_BYTES_MAX = 2 ** 24;
 const ENDED_MAX = 1_024;
 
 /** A block of this system that stands for an actor of another node. */
@@ -107,8 +107,8 @@ export class Peer implements PackTarget {
   }
 
   /** As `Pack.repeat`. */
-  repeat(tell: PlainTell): void {
-    this.#pack.repeat(this, tell);
+  repeat(tell: PlainTell, word: number): void {
+    this.#pack.repeat(this, tell, word);
   }
 
   push(parcel: Parcel): void {

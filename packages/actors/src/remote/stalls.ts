@@ -1,15 +1,35 @@
-/** How the control thread waits for room in mailboxes, which nobody announces. */
-import type { ExchangeParts } from './exchange-parts.js';
+/**
+ * How the control thread waits for room in mailboxes, which nobody announces.
+ *
+ * STALL-1: a worker that takes mail empties its mailbox in less time than a turn of libuv takes. So
+ *   a look that found room is followed by up to LOOKS_MAX more, within the poller's patience.
+ */
+import type { Poller } from '../poller.js';
 
 /** Dozes that follow each other, before looks take their time (looks.ts). */
 const DOZES_MAX = 50;
+/** Each takes a yield; one that finds room passes a mailbox's filling. */
+export const LOOKS_MAX = 16;
+
+/** Two ways to leave the CPU to others. */
+export interface StallParts {
+  readonly poller?: Pick<Poller, 'wait' | 'found'> | undefined;
+  readonly doze: () => void;
+}
+
+/** Messages that wait for room. */
+export interface StalledMail {
+  readonly waits: boolean;
+  /** False if there was no room for any. */
+  retry(): boolean;
+}
 
 /** See the file's header. */
 export class Stalls {
-  readonly #parts: Pick<ExchangeParts, 'poller' | 'doze'>;
+  readonly #parts: StallParts;
   #dozes = 0;
 
-  constructor(parts: Pick<ExchangeParts, 'poller' | 'doze'>) {
+  constructor(parts: StallParts) {
     this.#parts = parts;
   }
 
@@ -18,16 +38,18 @@ export class Stalls {
     return this.#dozes < DOZES_MAX;
   }
 
-  /** A look found no room. The worker whose mailbox is full may need this CPU. */
-  wait(): void {
-    if (this.#parts.poller?.wait() === true) return;
-    this.#dozes += 1;
-    this.#parts.doze();
-  }
-
-  /** A look found room, or needed none. */
-  end(): void {
+  /** Lets mail that waits go on. The worker whose mailbox is full may need this CPU. */
+  retry(mail: StalledMail): void {
+    const { poller, doze } = this.#parts;
+    if (mail.waits && !mail.retry()) {
+      if (poller?.wait() === true) return;
+      this.#dozes += 1;
+      doze();
+      return;
+    }
     this.#dozes = 0;
-    this.#parts.poller?.found();
+    poller?.found();
+    for (let look = 0; look < LOOKS_MAX && mail.waits && poller?.wait() === true; look++)
+      if (mail.retry()) poller.found();
   }
 }

@@ -65,7 +65,7 @@ export class Store {
 
   /** Steps taken. */
   get committed(): number {
-    return this.#word & STEPS_MAX;
+    return this.#word() & STEPS_MAX;
   }
 
   /** The generation that is not committed. */
@@ -73,13 +73,13 @@ export class Store {
     return this.generationOf(this.committed + 1);
   }
 
-  get #word(): number {
+  #word(): number {
     return Atomics.load(this.#record, CommitRecord.word.committed);
   }
 
   /** The generation that holds the result of `step` steps: those committed, or one more. */
   generationOf(step: number): GenerationBlocks {
-    return this.blocks.generations[step % 2 === this.#word >>> SWAPPED_BIT ? 0 : 1];
+    return this.blocks.generations[step % 2 === this.#word() >>> SWAPPED_BIT ? 0 : 1];
   }
 
   /** Says that `writer` has written its part of the result of step `step`. */
@@ -117,7 +117,7 @@ export class Store {
    * `from` is committed. Returns whether `to` now is.
    */
   commitSpare(from: number, to: number): boolean {
-    const swapped = this.#word & ~STEPS_MAX;
+    const swapped = this.#word() & ~STEPS_MAX;
     const next = (to - from) % 2 === 0 ? swapped ^ (1 << SWAPPED_BIT) : swapped;
     const { committed } = CommitRecord.word;
     const word = Atomics.compareExchange(this.#record, committed, swapped | from, next | to);

@@ -74,7 +74,7 @@ describe('CLUSTER-C8: an inbox', () => {
     expect(take(headOf(2, 3, ...Array.from({ length: 16_385 }, () => 1)))).toBe('malformed');
   });
 
-  it('says once what arrived, and that it is urgent after 1 MiB or 256 batches', () => {
+  it('says once what arrived, and that it is urgent after 4 MiB or 256 batches', () => {
     const { inbox, take } = inboxScene();
     expect(inbox.acknowledge()).toBeUndefined();
     for (let number = 1; number < 256; number += 1) take(batchOf(number, [1]));
@@ -83,8 +83,11 @@ describe('CLUSTER-C8: an inbox', () => {
     expect(inbox.isUrgent).toBe(true);
     expect([inbox.acknowledge(), inbox.acknowledge()]).toEqual([256, undefined]);
     expect(inbox.isUrgent).toBe(false);
-    take(headOf(257, 1_048_576));
-    inbox.take(new Uint8Array(1_048_576), () => undefined);
+    for (let number = 257; number <= 260; number += 1) {
+      expect(inbox.isUrgent).toBe(false);
+      take(headOf(number, 1_048_576));
+      inbox.take(new Uint8Array(1_048_576), () => undefined);
+    }
     expect(inbox.isUrgent).toBe(true);
   });
 });

@@ -14,7 +14,7 @@ export type Fault = 'malformed' | 'replayed';
 export type Receive = (frame: Uint8Array, attachment?: Uint8Array) => void;
 
 /** An acknowledgement is due at once after so much. */
-const UNACKNOWLEDGED = Object.freeze({ bytes: 1_024 * 1_024, batches: 256 });
+const UNACKNOWLEDGED = Object.freeze({ bytes: 4 * 1_024 * 1_024, batches: 256 });
 
 /** See the file's header. */
 export class Inbox {

@@ -66,7 +66,7 @@ export class RaftNode {
   get status(): RaftStatus {
     const { committed, lastIndex } = this.#log;
     const { term } = this.#hardState;
-    return { role: this.#role, term, leader: this.#leaderId, committed, lastIndex };
+    return { role: this.#role(), term, leader: this.#leaderId, committed, lastIndex };
   }
 
   /** Time passes. */
@@ -162,7 +162,7 @@ export class RaftNode {
     this.#leader?.flush();
     this.#settleConfiguration();
     for (const answer of this.#fetches.take()) {
-      this.#send({ ...answer, leader: this.#isMember ? this.#leaderId : undefined });
+      this.#send({ ...answer, leader: this.#isMember() ? this.#leaderId : undefined });
     }
     const log = this.#log;
     const isStored = this.#hardState.term === this.#storedHardState.term &&
@@ -234,7 +234,7 @@ export class RaftNode {
   /** A later term. False if the message is not for a node that has a leader (RAFT-2). */
   #meetTerm(message: RaftMessage): boolean {
     if (message.kind === 'vote') {
-      if (this.#isLed && !message.transfer) return false;
+      if (this.#isLed() && !message.transfer) return false;
       if (message.pre) return true;
     }
     if (message.kind === 'voteReply' && message.pre && message.granted) return true;
@@ -248,7 +248,7 @@ export class RaftNode {
     if (snapshot !== undefined) this.#take(snapshot);
     this.#log.learn(entries);
     const isNews = leader !== undefined && leader !== this.id && term === this.#hardState.term;
-    if (isNews && !this.#isMember) this.#hear(leader);
+    if (isNews && !this.#isMember()) this.#hear(leader);
   }
 
   #answerVote({ from, pre, term, lastIndex, lastTerm }: MessageOf<'vote'>): void {
@@ -382,18 +382,18 @@ export class RaftNode {
     return new DistributionError('DISTRIBUTION_NOT_LEADER', `${this.id} does not lead: ${text}`);
   }
 
-  get #isLed(): boolean {
+  #isLed(): boolean {
     if (this.#leader !== undefined) return true;
     return this.#leaderId !== undefined && !this.#silence.isLong;
   }
 
-  get #isMember(): boolean {
+  #isMember(): boolean {
     return isMember(this.#log.latest.configuration, this.id);
   }
 
-  get #role(): RaftStatus['role'] {
+  #role(): RaftStatus['role'] {
     if (this.#leader !== undefined) return 'leader';
-    if (!this.#isMember) return 'observer';
+    if (!this.#isMember()) return 'observer';
     if (!isVoter(this.#log.latest.configuration, this.id)) return 'learner';
     return this.#election === undefined ? 'follower' : 'candidate';
   }

@@ -33,7 +33,12 @@ export const Producer = actor(import.meta.url, 'Producer', {
   receive: {
     produce: async (_, message) => {
       const { messages, counter } = message;
-      for (let number = 0; number < messages; number++) await counter.tellWait.add({ number });
+      for (let number = 0; number < messages;) {
+        await counter.tellWait.add({ number: number++ });
+        // It is the only sender, so the room that it sees stays.
+        const end = Math.min(messages, number + counter.room);
+        while (number < end) counter.tell.add({ number: number++ });
+      }
       message.reply(await whenTaken(() => counter.ask.take()));
     },
   },

@@ -24,6 +24,12 @@ afterEach(async () => {
   await rm(root, { recursive: true, force: true });
 });
 
+/** As a process sees it to which all others are alive, and of this birth. */
+function storageOf(pid: number, birth: string) {
+  const processes = { pid, isAlive: () => true, birthOf: () => birth, locks: new Set<string>() };
+  return storageOn(nodeFiles, { root }, processes);
+}
+
 function refuse(): never {
   throw new Error('locks have no use for it');
 }
@@ -124,7 +130,7 @@ class Contest {
       throw new Killed();
     };
     const isAlive = (other: number): boolean => this.alive.has(other);
-    const processes = { pid, isAlive, locks: new Set<string>() };
+    const processes = { pid, isAlive, birthOf: () => '', locks: new Set<string>() };
     try {
       for (let attempt = 0; attempt < attempts; attempt += 1) {
         const lock = new ProcessLock(LOCK, this.files.seenBy(step), processes);
@@ -208,7 +214,7 @@ describe('locks between processes', () => {
       await writeFile(join(root, 'lock'), content);
       const attempt = await nodeStorage({ root }).lock('lock');
       expect(attempt.kind).toBe('taken');
-      expect(await readFile(join(root, 'lock'), 'utf8')).toBe(`${process.pid}\n`);
+      expect(await readFile(join(root, 'lock'), 'utf8')).toMatch(new RegExp(`^${process.pid}\\b`));
     });
 
   it('names the living process that has it, and waits for no other', async () => {
@@ -220,6 +226,21 @@ describe('locks between processes', () => {
     expect((await nodeStorage({ root }).lock('lock')).kind).toBe('taken');
     const own = await nodeStorage({ root }).lock('lock');
     expect(own).toEqual({ kind: 'held', holder: `process ${process.pid}` });
+  });
+
+  it.each([
+    ['first', 'first', 'held'], ['first', 'second', 'taken'], ['first', '', 'held'],
+    ['', 'second', 'held'],
+  ])('LOCK-4: of a holder born %j, whose id is of one born %j, it is %s', async (was, is, kind) => {
+    await storageOf(10, was).lock('lock');
+    expect((await storageOf(11, is).lock('lock')).kind).toBe(kind);
+  });
+
+  it.runIf(process.platform === 'linux')('LOCK-4: Linux tells two processes apart', () => {
+    const { birthOf } = nodeProcesses;
+    expect(birthOf(process.pid)).toMatch(/^[\da-f-]{36}\/\d+$/);
+    expect(birthOf(process.pid)).not.toBe(birthOf(process.ppid));
+    expect(birthOf(NO_PID)).toBe('');
   });
 
   it('leaves nothing behind but the lock, and that no longer than it is taken', async () => {

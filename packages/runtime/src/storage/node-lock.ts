@@ -7,8 +7,10 @@
  * a lock of its own beside it: of two who find the same dead holder, the slower cannot remove the
  * lock that the faster has taken since; (3) within a process the table of its locks decides, so a
  * file with its own id is of an earlier process of the same id. The table is one of a thread:
- * threads of one process do not exclude each other.
+ * threads of one process do not exclude each other; (4) the file names its holder's birth too, so
+ * that another process with that id, as after a restart of the machine, is not taken for it.
  */
+import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
 import { isMissing } from './files.js';
@@ -19,12 +21,23 @@ export interface Processes {
   /** Of this process. */
   readonly pid: number;
   isAlive(pid: number): boolean;
+  /** One word that differs between the processes of one id; empty where it is not known. */
+  birthOf(pid: number): string;
   /** Paths of the locks that this process has or is about to take. */
   readonly locks: Set<string>;
 }
 
+/** Whom a file names. */
+interface Holder {
+  readonly pid: number;
+  readonly birth: string;
+}
+
 /** Ids have at most seven digits on Linux and ten elsewhere. */
-const HOLDER_BYTES_MAX = 16;
+const HOLDER = /^([1-9]\d{0,9})(?: (\S+))?\n$/;
+const HOLDER_BYTES_MAX = 128;
+/** Of the fields behind the name in /proc/PID/stat: `starttime`, the 22nd in proc(5). */
+const START_FIELD = 19;
 /** A guard is stale if its holder was killed in the moment of a removal: two in a row, hardly. */
 const GUARDS_MAX = 4;
 /** Each attempt after the first follows the release of another holder. */
@@ -72,7 +85,7 @@ export class ProcessLock {
       if (await this.#link(path)) return undefined;
       const holder = await this.#holderOf(path);
       if (holder === undefined) continue;
-      if (this.#isHeldBy(holder)) return holder;
+      if (this.#isHeldBy(holder)) return holder.pid;
       if (guardsLeft === 0) throw new Error(`${path} and its guards are of ended processes`);
       const other = await this.#removeStale(path, guardsLeft - 1);
       if (other !== undefined) return other;
@@ -95,13 +108,14 @@ export class ProcessLock {
   }
 
   async #link(path: string): Promise<boolean> {
-    const { pid } = this.#processes;
+    const { pid, birthOf } = this.#processes;
+    const line = `${pid} ${birthOf(pid)}`.trimEnd();
     const candidate = join(dirname(path), `.${basename(path)}.${pid}`);
     // One that an earlier process of this id left may be linked: it must not be written to.
     await this.#files.remove(candidate);
     const file = await this.#files.open(candidate, 'create');
     try {
-      await file.write(new TextEncoder().encode(`${pid}\n`), 0);
+      await file.write(new TextEncoder().encode(`${line}\n`), 0);
     } finally {
       await file.close();
     }
@@ -113,13 +127,14 @@ export class ProcessLock {
   }
 
   /** `undefined` if there is no file; 0, the id of no process, if it holds something else. */
-  async #holderOf(path: string): Promise<number | undefined> {
+  async #holderOf(path: string): Promise<Holder | undefined> {
     try {
       const file = await this.#files.open(path, 'read');
       try {
         const bytes = new Uint8Array(HOLDER_BYTES_MAX);
         const text = new TextDecoder().decode(bytes.subarray(0, await file.read(bytes, 0)));
-        return /^[1-9]\d{0,9}\n$/.test(text) ? Number(text) : 0;
+        const [, pid = '0', birth = ''] = HOLDER.exec(text) ?? [];
+        return { pid: Number(pid), birth };
       } finally {
         await file.close();
       }
@@ -129,9 +144,10 @@ export class ProcessLock {
     }
   }
 
-  #isHeldBy(holder: number): boolean {
-    const { pid, isAlive } = this.#processes;
-    return holder !== 0 && holder !== pid && isAlive(holder);
+  #isHeldBy(holder: Holder): boolean {
+    const { pid, isAlive, birthOf } = this.#processes;
+    if (holder.pid === 0 || holder.pid === pid || !isAlive(holder.pid)) return false;
+    return holder.birth === '' || ['', holder.birth].includes(birthOf(holder.pid));
   }
 }
 
@@ -145,6 +161,16 @@ export const nodeProcesses: Processes = Object.freeze({
       return true;
     } catch (error) {
       return (error as NodeJS.ErrnoException).code === 'EPERM';
+    }
+  },
+  birthOf: (pid: number) => {
+    try {
+      const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
+      const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
+      // The name, in brackets, may have spaces and brackets of its own.
+      return `${boot}/${stat.slice(stat.lastIndexOf(')') + 2).split(' ')[START_FIELD]}`;
+    } catch {
+      return ''; // no Linux, or the process is hidden
     }
   },
 });

@@ -24,7 +24,7 @@ const alive = new Set<number>();
 function newProcess(): Processes {
   const pid = 1 + opened.size;
   alive.add(pid);
-  return { pid, isAlive: (other) => alive.has(other), locks: new Set() };
+  return { pid, isAlive: (other) => alive.has(other), birthOf: () => '', locks: new Set() };
 }
 
 function onFolder(root: string, limits: object): Storage {

@@ -195,20 +195,32 @@ function place(name: string): string {
   return join(folder, name);
 }
 
+/** The path of a socket whose process was killed. */
+function staleSocket(): string {
+  const path = place('socket');
+  const program = 'require("node:net").createServer().listen(process.argv[1],'
+    + ' () => process.kill(process.pid, "SIGKILL"))';
+  spawnSync(process.execPath, ['-e', program, path]);
+  expect(existsSync(path)).toBe(true);
+  return path;
+}
+
 describe('unixTransport', () => {
+  it('leaves a socket that another process replaces', async () => {
+    const path = staleSocket();
+    writeFileSync(`${path}.lock`, `${process.ppid}\n`);
+    await expect(unixTransport().listen(`unix:${path}`, observer)).rejects.toThrow(/in use/);
+  });
+
   it('replaces the socket of a dead process', async () => {
-    const path = place('socket');
-    const program = 'require("node:net").createServer().listen(process.argv[1],'
-      + ' () => process.kill(process.pid, "SIGKILL"))';
-    spawnSync(process.execPath, ['-e', program, path]);
-    expect(existsSync(path)).toBe(true);
+    const path = staleSocket();
     const { listener } = await listening(unixTransport(), `unix:${path}`);
     const client = observer();
     const connection = await unixTransport().connect(`unix:${path}`, client);
     connection.close();
     await client.closed;
     await listener.close();
-    expect(existsSync(path)).toBe(false);
+    expect([existsSync(path), existsSync(`${path}.lock`)]).toEqual([false, false]);
   });
 
   it('RUNTIME_TRANSPORT_ADDRESS: leaves a file that is no socket', async () => {

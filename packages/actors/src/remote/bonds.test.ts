@@ -1,10 +1,11 @@
 /** Links and watches between nodes where the exit is early, or a node is full. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { countDeadLetters } from '../dead-letters.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { ref, reply, u32, value } from '../kinds.js';
+import { Notices } from '../notices.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
@@ -164,6 +165,30 @@ test('BOND-1: of links through two references to one actor, one stays', async ()
   second.tell.fail();
   await nodes.settle();
   expect(await settled(nodes, witness.ask.heard())).toEqual(['exited crashed']);
+});
+
+test('BOND-2: an exit through one reference ends no later link through another', async () => {
+  const { nodes, a, b } = cluster();
+  const witness = b.spawn(0, Witness);
+  b.main.names.register('w', witness);
+  const brief = (await settled(nodes, a.supervise('T', SUPERVISED))).ref('x');
+  const [first, second] = [a.actorOn('b', 'w', Witness), a.actorOn('b', 'w', Witness)];
+  brief.tell.link({ other: first });
+  await nodes.settle();
+  // The second stand-in is looked at first, and only when the next incarnation has linked.
+  const held = vi.spyOn(Notices.prototype, 'takeReady').mockReturnValue(0);
+  second.tell.heard();
+  brief.tell.fail();
+  brief.tell.link({ other: second });
+  for (let round = 0; round < 4; round++) {
+    for (const end of a.ends) end.step();
+    await a.time.run(100);
+  }
+  held.mockRestore();
+  await nodes.settle();
+  brief.tell.fail();
+  await pass(nodes, 1_000, 100);
+  expect(await settled(nodes, witness.ask.heard())).toEqual(Array(2).fill('exited crashed'));
 });
 
 test('BOND-1: a link holds through a name that a node gave to an actor of another', async () => {

@@ -5,8 +5,8 @@
  * BOND-1: whose link changed signals the stand-in. What its links are now, against those that the
  *   other node was told of, is what that node is told.
  * BOND-2: an exit that breaks a link is told with that link, in order with those made before and
- *   after: the other node may not watch the actor yet, or not know of the link at all. What a watch
- *   tells breaks links only if it is the actor's end.
+ *   after, through whichever stand-in: the other node may not watch the actor yet, or not know of
+ *   the link at all. What a watch tells breaks links only if it is the actor's end.
  * BOND-3: a link that the other node has no room for breaks, with the reason `linkRefused`.
  * BOND-4: the end of a link is acknowledged. Until then a link that the other node tells of is not
  *   made, unless this one has linked again: the end, which crosses it, ends it there. So when no
@@ -55,15 +55,14 @@ export class Bonds {
     const linked = new Map(
       relations.linkedTo(standIn).map((id) => [idKey(id.low, id.high), id] as const),
     );
+    this.#tellExits(standIn, exits);
     const known = this.#known.get(standIn) ?? new Map<number, IdWords>();
-    for (const { other, reason, incarnation } of exits) {
-      const kind = known.delete(idKey(other.low, other.high)) ? FrameKind.unlink : FrameKind.link;
-      this.#tell(kind, standIn, other, exitEvent(reason, true, incarnation));
-    }
-    for (const [key, id] of linked)
-      if (!known.has(key) && !this.#tell(FrameKind.link, standIn, id, NO_EXIT)) linked.delete(key);
     // The other node has one link for all that stand for its actor here.
     const others = standIn.peer.standInsOf(standIn.actor).filter((other) => other !== standIn);
+    const added = [...linked].filter(([key]) => !known.has(key));
+    if (added.length > 0) for (const other of others) this.#tellExits(other, this.#takeNews(other));
+    for (const [key, id] of added)
+      if (!this.#tell(FrameKind.link, standIn, id, NO_EXIT)) linked.delete(key);
     for (const [key, id] of known) {
       const stays = linked.has(key) || others.some((other) => this.#known.get(other)?.has(key));
       if (!stays) this.#tell(FrameKind.unlink, standIn, id, NO_EXIT);
@@ -93,6 +92,14 @@ export class Bonds {
   /** The end of its actor has broken all links of a stand-in. */
   broken(standIn: StandIn): void {
     this.#known.delete(standIn);
+  }
+
+  #tellExits(standIn: StandIn, exits: readonly News[]): void {
+    for (const { other, reason, incarnation } of exits) {
+      const wasKnown = this.#known.get(standIn)?.delete(idKey(other.low, other.high)) === true;
+      const kind = wasKnown ? FrameKind.unlink : FrameKind.link;
+      this.#tell(kind, standIn, other, exitEvent(reason, true, incarnation));
+    }
   }
 
   #takeNews(standIn: StandIn): readonly News[] {

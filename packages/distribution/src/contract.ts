@@ -144,6 +144,7 @@ export interface Consensus {
   propose(command: Uint8Array): Promise<number>;
   read(): Promise<void>;
   /**
+   * As with any async generator, `return` waits for a `next` that is under way; `stop` ends that.
    * @throws DistributionError DISTRIBUTION_COMPACTED while iterating, if the next command to yield
    *   is older than what is retained. A reader that waits gets all of a burst that is larger.
    */

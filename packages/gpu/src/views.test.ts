@@ -119,7 +119,12 @@ test.each<[string, Build, string]>([
   ['nothing side by side', (tape) => concat(tape, [], 1), 'concat of no tensors'],
   [
     'another number of elements', (tape, a) => reshape(tape, a, [4, 2]),
-    'view: a view of (6) elements in (4, 2)',
+    'reshape of (2, 2, 3) to (4, 2): that is the shape of one sample, without axis 0, unless ' +
+      "'all' is given",
+  ],
+  [
+    'another number of all elements', (tape, a) => reshape(tape, a, [6], 'all'),
+    'reshape of (2, 2, 3) to (6): both have as many elements',
   ],
   [
     'elements outside', (tape, a) => tape.view(a, { offset: 1, sizes: [6], strides: [1] }),

@@ -24,6 +24,12 @@ export function reshape(
   checkOperands('reshape', tape, { a });
   checkShape(shape, 'reshape');
   const count = elementCount(of === 'all' ? a.shape : a.shape.slice(1));
+  if (count !== elementCount(shape)) {
+    const rule = of === 'all'
+      ? 'both have as many elements'
+      : "that is the shape of one sample, without axis 0, unless 'all' is given";
+    fail(`reshape of ${formatShape(a.shape)} to ${formatShape(shape)}: ${rule}`);
+  }
   return tape.view(a, { offset: 0, sizes: [count], strides: [1] }, shape, of);
 }
 

@@ -75,6 +75,11 @@ describe('a region', () => {
     expect(again.doubles.length * 8).toBe(8_192);
   });
 
+  it.each([undefined, {}, new SharedArrayBuffer(8_192)])('refuses %o for a memory', (given) => {
+    expect(() => attachRegion(PLAN, given as never)).toThrow(
+      expect.objectContaining({ code: 'MEMORY_OPTION_INVALID' }));
+  });
+
   it('refuses a buffer of another plan', () => {
     const memory = { buffer: new SharedArrayBuffer(64) };
     expect(() => attachRegion(PLAN, memory)).toThrow(expect.objectContaining({

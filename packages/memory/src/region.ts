@@ -144,11 +144,15 @@ export function createRegion<Name extends string>(plan: RegionPlan<Name>): Regio
 
 /**
  * The region of another thread, from its `memory`.
- * @throws MemoryError MEMORY_OPTION_INVALID if the memory's size is not the plan's.
+ * @throws MemoryError MEMORY_OPTION_INVALID for what is no memory, or none of the plan's size.
  */
 export function attachRegion<Name extends string>(
   plan: RegionPlan<Name>, memory: ArenaMemory,
 ): Region<Name> {
+  if (typeof memory?.buffer?.byteLength !== 'number') {
+    throw new MemoryError('MEMORY_OPTION_INVALID',
+      'a region is attached by its `memory`, an object that has a buffer');
+  }
   const { buffer } = memory;
   const { sizeBytes } = plan;
   if (buffer.byteLength !== pagesOf(plan) * ARENA_PAGE_BYTES) {

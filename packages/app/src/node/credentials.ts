@@ -42,3 +42,20 @@ export function requireInDate(certificate: string, wallMs: number): void {
   if (wallMs >= Date.parse(validFrom) && wallMs <= Date.parse(validTo)) return;
   throw invalid(`the certificate is valid from ${validFrom} to ${validTo}, and not now`);
 }
+
+function certificatesIn(pem: string): readonly X509Certificate[] {
+  const texts = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  return texts.map((text) => new X509Certificate(text));
+}
+
+/**
+ * The others would refuse this node, and neither end could say why. Both texts may have several
+ * certificates: a chain, and the authorities before and after a change.
+ * @throws AppError APP_OPTION_INVALID
+ */
+export function requireAuthority(certificate: string, authority: string): void {
+  const [chain, trusted] = [certificatesIn(certificate), certificatesIn(authority)];
+  if (chain.some((own) => trusted.some(({ publicKey }) => own.verify(publicKey)))) return;
+  const issuer = chain.at(-1)?.issuer.replaceAll('\n', ', ');
+  throw invalid(`the certificate is signed by ${issuer}, whose key is not in the authority file`);
+}

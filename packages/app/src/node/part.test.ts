@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 
 import { parseNodeArguments } from '../cli/node-arguments.js';
 import { dns, etcd, gpus, phiAccrual, raft, seedFile, swim, tcp } from './index.js';
-import { requireInDate } from './credentials.js';
+import { requireAuthority, requireInDate } from './credentials.js';
 import { placeOf } from './options.js';
 import { makePart } from './part.js';
 import type { NodePart, PartContext, PartProducts } from './part.js';
@@ -66,6 +66,15 @@ it('a certificate is refused before and after its dates', () => {
   expect(at(Date.parse(validTo))).not.toThrow();
   for (const wallMs of [Date.parse(validFrom) - 1, Date.parse(validTo) + 1])
     expect(at(wallMs)).toThrow(`valid from ${validFrom} to ${validTo}, and not now`);
+});
+
+it('a certificate is refused unless it, or one of its chain, is signed by an authority', () => {
+  // Each has signed itself.
+  const [first = '', second = '', third = ''] = rootCertificates;
+  expect(() => requireAuthority(first, `${second}\n${first}`)).not.toThrow();
+  expect(() => requireAuthority(`${third}\n${first}`, first)).not.toThrow();
+  expect(() => requireAuthority(first, `${second}\n${third}`))
+    .toThrow(/^the certificate is signed by .*=.*, whose key is not in the authority file$/);
 });
 
 it('an id that is a path names no folder', () => {

@@ -7,7 +7,7 @@ import {
 import type { SecuredTransportOptions, Security, SocketTransportOptions } from '@ganglion/runtime';
 import type { Clock } from '@ganglion/runtime/contract';
 
-import { readCredential, readTls, requireInDate } from './credentials.js';
+import { readCredential, readTls, requireAuthority, requireInDate } from './credentials.js';
 import type { TlsFiles } from './credentials.js';
 import { nodePart } from './part.js';
 import type { NodePart, PartContext, PartFactory } from './part.js';
@@ -43,6 +43,7 @@ async function certified(files: TlsFiles, clock: Clock): Promise<Security> {
   const texts = await readTls(files);
   const security = mutualTls(texts);
   requireInDate(texts.certificate, clock.wallMs());
+  requireAuthority(texts.certificate, texts.authority);
   return security;
 }
 

@@ -40,5 +40,6 @@ describe('the list of seeds', () => {
     expect(list.addresses).toEqual(['b', 'c']);
     expect(list.account).toBe('the friends (no such host)');
     expect(new SeedList(seeds(['a']), 'a', clock).account).toBe('the seeds a');
+    expect(new SeedList(seeds([]), 'a', clock).account).toMatch(/^nobody: give this node seeds/);
   });
 });

@@ -14,10 +14,13 @@ export interface Discovery {
 /** Addresses that one answer may have; the rest is not used. */
 export const SEEDS_MAX = 64;
 
+const NO_SEEDS = 'nobody: give this node seeds, or have it found the cluster';
+
 /** A fixed list. */
 export function seeds(addresses: readonly string[]): Discovery {
   const list = Object.freeze([...addresses]);
-  return { name: `the seeds ${list.join(', ')}`, find: async () => list };
+  const name = list.length > 0 ? `the seeds ${list.join(', ')}` : NO_SEEDS;
+  return { name, find: async () => list };
 }
 
 /** Resolves a host name to all its addresses. */

@@ -2,7 +2,8 @@
  * Runs that end in the middle: nothing half-written, and `--resume` gives the undisturbed bits.
  * @module-tag long
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { makeFolder, script } from './command.mjs';
 
@@ -48,14 +49,21 @@ describe('a run that ends in the middle', () => {
     expect(steps).toEqual(steps.toSorted((a, b) => a - b));
   });
 
-  test('interrupted, it ends with status 130 and a checkpoint to resume from', async () => {
-    const run = startEndless('interrupted');
+  test.each(['SIGINT', 'SIGTERM'])('by %s it ends with 130 and a checkpoint', async (signal) => {
+    const run = startEndless(signal);
     await run.waitForOutput('stdout', 'epoch 1 ');
-    run.child.kill('SIGINT');
+    run.child.kill(signal);
     const { status, stdout } = await run.ended;
     expect(status).toBe(130);
     expect(stdout).toMatch(/stopped.*continue with --resume/);
-    await expectResumed('interrupted');
+    await expectResumed(signal);
+  });
+
+  test('the command ends though its script has left a timer', async () => {
+    const text = `export * from '${pathToFileURL(small)}';\nsetInterval(() => 0, 1_000);`;
+    writeFileSync(place.path('timer.mjs'), text);
+    const { status, stderr } = await place.run('train', 'timer.mjs', '--epochs', '1');
+    expect([status, stderr]).toEqual([0, '']);
   });
 
   test('while it goes on, a second process that wants its folder is refused', async () => {

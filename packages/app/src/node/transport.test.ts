@@ -66,3 +66,10 @@ it('a secret that is given as the configuration is not shown', () => {
   writeFileSync(secret, 'a secret of many bytes');
   expect(() => parseNodeArguments(['node', '--config', secret])).toThrow(/read: it is not JSON$/);
 });
+
+it.each([[null], [{}], [[['a']]], [[null]]])('a configured %j is refused', (value) => {
+  const file = join(folder, 'node.json');
+  writeFileSync(file, JSON.stringify({ id: 'a', join: value }));
+  expect(() => parseNodeArguments(['node', '--config', file]))
+    .toThrow('join must be a text, a number or a list of them');
+});

@@ -22,6 +22,12 @@ describe('a scratch arena', () => {
     expect(scratch.allocate(64)).toBe(0);
   });
 
+  it('SCRATCH-1: refuses a mark at which no range could begin', () => {
+    const scratch = createScratch({ offset: 0, sizeBytes: 64 });
+    scratch.allocate(10);
+    expect(() => scratch.reset(3)).toThrow('3 is no mark of a scratch arena');
+  });
+
   it('SCRATCH-3: refuses a mark that was taken back', () => {
     const scratch = createScratch({ offset: 0, sizeBytes: 64 });
     scratch.allocate(10);

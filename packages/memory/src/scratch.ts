@@ -83,6 +83,8 @@ class Bump implements Scratch {
       throw new MemoryError('MEMORY_STALE_HANDLE',
         `the mark ${mark} of a scratch arena is above its ${this.#used} used bytes`);
     }
+    if (mark % SCRATCH_ALIGN_BYTES !== 0)
+      throw new MemoryError('MEMORY_OPTION_INVALID', `${mark} is no mark of a scratch arena`);
     this.#used = mark;
   }
 }

@@ -148,9 +148,15 @@ describe('a slab', () => {
     [[{ sizeBytes: 2 * MAX_SLAB_SIZE, count: 1 }], 'MEMORY_LIMIT', 'the limit is 8388608'],
     [[{ sizeBytes: 64, count: 0 }], 'MEMORY_OPTION_INVALID', "a slot pool's count is 0"],
   ])('refuses the classes %o', (classes, code, message) => {
-    const make = (): unknown => createSlab(new Int32Array(16), { classes, control: 0, data: 16 });
+    const layout = { classes, control: 0, data: 8_192 };
+    const make = (): unknown => createSlab(new Int32Array(16), layout);
     expect(make).toThrow(expect.objectContaining({ code }));
     expect(make).toThrow(message);
+  });
+
+  it.each([[0, 0], [16, 0], [-16, 8_192], [0, 8_193]])('refuses %i and %i', (control, data) => {
+    const layout = { classes: [{ sizeBytes: 64, count: 4 }], control, data };
+    expect(() => createSlab(new Int32Array(2 ** 14), layout)).toThrow('and do not overlap');
   });
 });
 

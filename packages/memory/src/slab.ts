@@ -108,7 +108,7 @@ interface Shelf {
 }
 
 function shelfControlWords(count: number): number {
-  return slotPoolWords(count) + Math.ceil((count + 1) / LINE_WORDS) * LINE_WORDS;
+  return Math.ceil((slotPoolWords(count) + count + 1) / LINE_WORDS) * LINE_WORDS;
 }
 
 /** Words that a slab takes. @throws MemoryError MEMORY_OPTION_INVALID or MEMORY_LIMIT. */
@@ -142,9 +142,19 @@ function checkClasses(classes: readonly SlabClass[]): void {
   }
 }
 
-/** @throws MemoryError MEMORY_OPTION_INVALID or MEMORY_LIMIT for classes that are not possible. */
+function checkPlaces({ classes, control, data }: SlabLayout): void {
+  const sizes = slabWords(classes);
+  const areLines = [control, data].every((word) => word >= 0 && word % (LINE_BYTES / 4) === 0);
+  if (areLines && (control + sizes.control <= data || data + sizes.data <= control)) return;
+  throw new MemoryError('MEMORY_OPTION_INVALID',
+    `a slab's ${sizes.control} words of control at ${control} and ${sizes.data} of data at `
+    + `${data}; both begin at a multiple of ${LINE_BYTES / 4} and do not overlap`);
+}
+
+/** @throws MemoryError MEMORY_OPTION_INVALID or MEMORY_LIMIT for a layout that is not possible. */
 export function createSlab(words: Int32Array, layout: SlabLayout): Slab {
   checkClasses(layout.classes);
+  checkPlaces(layout);
   let { control, data } = layout;
   const shelves = layout.classes.map(({ sizeBytes, count }): Shelf => {
     const strideWords = sizeBytes / 4;

@@ -131,7 +131,8 @@ test.each<[string, (tape: Tape, x: Tensor) => Tensor, string]>([
   [
     'a filter of other windows',
     (tape, x) => conv2d(tape, x, tape.input([9, 4]), { size: [3, 3] }),
-    'conv2d: filter is (9, 4), needed is (27, 4)',
+    'conv2d: filter is (9, 4), needed is (27, 4): a row for each number of a window, rows · ' +
+      'columns · channels',
   ],
 ])('%s is refused', (_, build, message) => {
   const tape = createTape();

@@ -2,7 +2,7 @@ import { checkOperands } from './argument-check.js';
 import type { Expression, Windows } from './contract.js';
 import { element, expression } from './expression.js';
 import { ONE } from './named-expressions.js';
-import { checkOptions, mismatch } from './operand-check.js';
+import { checkF32, checkOptions, mismatch } from './operand-check.js';
 import { formatShape } from './shape.js';
 import type { Tape, Tensor, WindowProductOptions } from './tensor.js';
 import { stridesOf } from './view.js';
@@ -54,7 +54,8 @@ export function conv2d(
 
 /**
  * The largest element of each window and channel, as (B,H',W',C). Of padding there is none among
- * them: only the image's own elements count.
+ * them: only the image's own elements count. Where all of those are −∞, the padding takes its
+ * share of the gradient.
  */
 export function maxPool2d(tape: ImageTape, image: Tensor, options: WindowOptions): Tensor {
   checkOperands('maxPool2d', tape, { image });
@@ -92,6 +93,7 @@ function pooled(
   fill = (padded: Tensor, _margins: readonly PadOptions[]): Tensor => padded,
 ): Tensor {
   checkOptions(what, options, WINDOW_OPTIONS);
+  checkF32(what, image);
   const windows = windowsOf(options);
   const { size, padding } = windows;
   const { shape } = countWindows(windows, image.shape, (message) =>

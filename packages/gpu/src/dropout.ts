@@ -1,7 +1,7 @@
 import { checkArgument, checkOperands } from './argument-check.js';
 import { GpuError } from './errors.js';
 import { element, expression } from './expression.js';
-import { mismatch } from './operand-check.js';
+import { checkF32, mismatch } from './operand-check.js';
 import { formatShape } from './shape.js';
 import type { Tape, Tensor, UniformOptions } from './tensor.js';
 
@@ -17,6 +17,7 @@ export interface DropoutOptions extends UniformOptions {
 export function dropout(tape: Tape, a: Tensor, draws: Tensor, options: DropoutOptions): Tensor {
   checkOperands('dropout', tape, { a, draws });
   checkArgument('dropout: options', options, 'an object');
+  checkF32('dropout', a);
   const rate = dropoutRate(options.rate);
   if (a.shape[0] === undefined || a.shape[0] !== draws.shape[0]) {
     mismatch(`dropout: a is ${formatShape(a.shape)} and draws is ${formatShape(draws.shape)}: ` +

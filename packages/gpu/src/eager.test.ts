@@ -4,6 +4,7 @@ import { cpu } from './cpu/cpu.js';
 import type { Eager, EagerTensor } from './eager.js';
 import { createEager } from './eager.js';
 import { element, expression } from './expression.js';
+import { sum as sumOf } from './sums.js';
 import type { Tape, Tensor } from './tensor.js';
 import { concat, reshape, slice, transpose } from './views.js';
 
@@ -34,6 +35,26 @@ function stale(message: string): unknown {
 }
 
 describe('run', () => {
+  test('gives copies of an input and of what is detached', () => {
+    const { eager } = fixture();
+    const x = eager.tensor([2], [1, 2]);
+    const found = eager.run([x], (tape, a) => [concat(tape, [a], 0), tape.detach(square(tape, a))]);
+    eager.free(x);
+    expect(found.map((each) => [...eager.read(each)])).toEqual([[1, 2], [1, 4]]);
+  });
+
+  test('sums all axes of the highest rank', () => {
+    const { eager } = fixture();
+    const x = eager.tensor([2, 1, 1, 1, 1, 1, 1, 2], [1, 2, 3, 4]);
+    expect([...eager.read(eager.run([x], (tape, a) => sumOf(tape, a)))]).toEqual([10]);
+  });
+
+  test('takes nothing for elements that cannot be read', () => {
+    const { eager, allocated } = fixture();
+    expect(() => eager.tensor([2], [1, 2n] as never)).toThrow(/BigInt/);
+    expect(allocated()).toBe(0);
+  });
+
   test('computes one result or several, which are tensors of their own', () => {
     const { eager } = fixture();
     const x = eager.tensor([2, 2], [1, 2, 3, 4]);
@@ -276,7 +297,6 @@ describe('refusals', () => {
     expect(() => eager.tensor([2, 3], [1])).toThrow('tensor: 1 elements for (2, 3)');
     const x = eager.tensor([2], [1, 2]);
     expect(() => eager.run([x], (tape, a) => tape.matmul(a, a))).toThrow('matmul: a is (2)');
-    expect(() => eager.run([x], (_, a) => a)).toThrow('value 0 is an input, it cannot be an out');
     const nothing = (() => undefined) as unknown as typeof square; // of a caller without types
     expect(() => eager.run([x], nothing)).toThrow('run: undefined is returned, needed is a result');
     expect(eager.live).toBe(1);

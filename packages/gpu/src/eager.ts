@@ -109,10 +109,10 @@ class EagerTensors implements Eager {
       return this.scope(() => this.run([this.tensor(shape, elements)], (tape, a) =>
         tape.cast(a, dtype)));
     }
-    const made = this.#make(shape, dtype);
     const numbers = arrayOf(dtype, elements.length);
     if (dtype === 'f32') numbers.set(elements);
     else castElements(elements, numbers, elements.length, conversionOf('f32', dtype));
+    const made = this.#make(shape, dtype);
     this.#backend.write(this.#storageOf(made).slot, bytesOf(numbers));
     return made;
   }
@@ -129,11 +129,11 @@ class EagerTensors implements Eager {
     const recorded = record(tape, ...symbols as { [Key in keyof Inputs]: Tensor });
     const results = resultsOf(recorded);
     const unique = [...new Set(results)];
-    for (const result of unique) tape.output(result);
+    const outputs = unique.map((result) => outputOf(tape, result));
     // Only now, as `record` may have freed one.
     const given = new Map(symbols.map(({ id }, index) =>
       [id, this.#storageOf(inputs[index] as EagerTensor)])); // one for each
-    const made = this.#launch(bindInputs(fuseMaps(tape.program()), given), unique);
+    const made = this.#launch(bindInputs(fuseMaps(tape.program()), given), outputs);
     const found = results.map((result) => made[unique.indexOf(result)]);
     return (Array.isArray(recorded) ? found : found[0]) as EagerOf<Result>;
   }
@@ -252,6 +252,15 @@ function resultsOf(recorded: unknown): readonly Tensor[] {
   if (areObjects) return results as readonly Tensor[];
   const message = `run: ${String(recorded)} is returned, needed is a result of the tape or a list`;
   throw new GpuError('GPU_PROGRAM_INVALID', message);
+}
+
+/** An input or a part, such as what `detach` gives, is no output of a tape; a copy of it is. */
+function outputOf(tape: Tape, result: Tensor): Tensor {
+  try {
+    return tape.output(result);
+  } catch {
+    return tape.output(tape.cast(result, result.dtype));
+  }
 }
 
 /** All objects in what a scope returns, its tensors among them. */

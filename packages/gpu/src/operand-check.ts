@@ -4,6 +4,7 @@ import { GpuError } from './errors.js';
 import {
   broadcasts, broadcastShape, checkShape, elementCount, formatShape, sameShape,
 } from './shape.js';
+import type { Tensor } from './tensor.js';
 import type { View } from './view.js';
 
 /** How operations refuse what a tape, or a program, gives them. */
@@ -31,6 +32,11 @@ export function checkDtype(what: string, found: DType, needed: DType): void {
   if (found === needed) return;
   const message = `${what} is ${found}, needed is ${needed}, which cast(…, '${needed}') gives`;
   throw new GpuError('GPU_DTYPE_MISMATCH', message);
+}
+
+/** For an operation that is made of others, whose names would say nothing to its caller. */
+export function checkF32(what: string, { shape, dtype }: Pick<Tensor, 'shape' | 'dtype'>): void {
+  if (dtype !== 'f32') checkDtype(`${what}: the tensor ${formatShape(shape)}`, dtype, 'f32');
 }
 
 /** What all factors of a product must be, by its first: bf16 where that is, else f32. */

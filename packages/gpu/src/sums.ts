@@ -3,6 +3,7 @@ import type { Shape } from './contract.js';
 import { GpuError } from './errors.js';
 import { element, expression } from './expression.js';
 import { COPY } from './named-expressions.js';
+import { checkF32 } from './operand-check.js';
 import { elementCount, formatShape, sameShape } from './shape.js';
 import type { Tape, Tensor } from './tensor.js';
 
@@ -15,12 +16,14 @@ import type { Tape, Tensor } from './tensor.js';
  */
 export function sum(tape: Tape, a: Tensor, axes?: readonly number[]): Tensor {
   checkOperands('sum', tape, { a });
+  checkF32('sum', a);
   return tape.map(COPY, [sumsOf(tape, a, axes)])[0] as Tensor; // a part could not be an output
 }
 
 /** `sum`, divided by how many elements were added. */
 export function mean(tape: Tape, a: Tensor, axes?: readonly number[]): Tensor {
   checkOperands('mean', tape, { a });
+  checkF32('mean', a);
   const sums = sumsOf(tape, a, axes);
   const count = elementCount(axes?.map((axis) => a.shape[axis] ?? 1) ?? a.shape);
   const share = expression((x) => element.divide(x, count));
@@ -38,13 +41,19 @@ function sumsOf(tape: Tape, a: Tensor, axes: readonly number[] = [...a.shape.key
   const to = shape.map((size, axis) => (axes.includes(axis) ? 1 : size));
   const first = axes.includes(0) ? 0 : 1; // what may be the batch stays apart where it can
   const sizes = { from: shape.slice(first), to: to.slice(first) };
-  const sums = sumBroadcast(tape, a, elementCount(shape.slice(0, first)), sizes);
+  const sums = sumRuns(tape, a, elementCount(shape.slice(0, first)), sizes);
   return tape.part(sums, 0, shape.filter((_, axis) => !axes.includes(axis)));
 }
 
 /** `shape` with axes of size 1 before it, as broadcasting aligns it. */
 export function aligned(shape: Shape, rank: number): Shape {
   return [...Array.from({ length: rank - shape.length }, () => 1), ...shape];
+}
+
+/** Two shapes of one rank. */
+export interface Broadcast {
+  readonly from: Shape;
+  readonly to: Shape;
 }
 
 /**
@@ -56,9 +65,14 @@ export function sumBroadcast(
   tape: Tape,
   gradient: Tensor,
   rows: number,
-  { from, to }: { readonly from: Shape; readonly to: Shape },
+  sizes: Broadcast,
 ): Tensor {
-  if (sameShape(from, to)) return gradient;
+  if (sameShape(sizes.from, sizes.to)) return gradient;
+  return tape.part(sumRuns(tape, gradient, rows, sizes), 0, [rows, ...sizes.to]);
+}
+
+/** The elements of `sumBroadcast`, in any shape. */
+function sumRuns(tape: Tape, gradient: Tensor, rows: number, { from, to }: Broadcast): Tensor {
   let found = gradient;
   let inner = 1;
   let axis = from.length;
@@ -71,7 +85,7 @@ export function sumBroadcast(
     }
     if (axis > 0) inner *= from[--axis] ?? 1;
   }
-  return tape.part(found, 0, [rows, ...to]);
+  return found;
 }
 
 /** The sum over the middle axis. */

@@ -75,7 +75,8 @@ export class TapeConvolutions implements Pick<Tape, 'conv2d' | 'conv2dGradient' 
   /** Columns of a filter for windows of `depth` numbers. */
   #filter(what: string, filter: Tensor, depth: number): number {
     const [, n] = this.#values.matrix(`${what}: filter`, filter);
-    this.#values.expect(`${what}: filter`, filter, [depth, n]);
+    this.#values.expect(`${what}: filter`, filter, [depth, n], 'f32',
+      ': a row for each number of a window, rows · columns · channels');
     return n;
   }
 }

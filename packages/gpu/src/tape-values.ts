@@ -90,9 +90,10 @@ export class TapeValues {
     return transposed ? [columns, rows] : [rows, columns];
   }
 
-  expect(what: string, tensor: Tensor, shape: Shape, dtype: DType = 'f32'): void {
+  /** @param rule ends the sentence of a wrong shape */
+  expect(what: string, tensor: Tensor, shape: Shape, dtype: DType = 'f32', rule = ''): void {
     if (!sameShape(this.own(what, tensor).shape, shape)) {
-      mismatch(`${what} is ${formatShape(tensor.shape)}, needed is ${formatShape(shape)}`);
+      mismatch(`${what} is ${formatShape(tensor.shape)}, needed is ${formatShape(shape)}${rule}`);
     }
     checkDtype(what, tensor.dtype, dtype);
   }

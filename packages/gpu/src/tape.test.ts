@@ -57,7 +57,7 @@ const refusals: readonly [string, (tape: Tape) => unknown, string, string][] = [
     'a bias of another length',
     (tape) => tape.matmul(tape.input([2, 3]), tape.input([3, 5]), { bias: tape.input([4]) }),
     'GPU_SHAPE_MISMATCH',
-    'matmul: bias is (4), needed is (5)',
+    'matmul: bias is (4), needed is (5): one number for each column of the product',
   ],
   [
     'batches of other sizes',
@@ -89,7 +89,7 @@ const refusals: readonly [string, (tape: Tape) => unknown, string, string][] = [
     'a sum of unequal shapes',
     (tape) => tape.add(tape.input([3]), tape.input([2, 1, 2])),
     'GPU_SHAPE_MISMATCH',
-    'map: (3) and (2, 1, 2) do not fit each other: aligned at the last axis, sizes are equal or 1',
+    'add: (2, 1, 2) is added to (3): aligned at the last axis, sizes are equal or 1',
   ],
   [
     'labels that are f32',

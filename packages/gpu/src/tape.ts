@@ -26,6 +26,7 @@ import type { GradientRequest, MatmulOptions, Tape, Tensor, UniformOptions } fro
 import { reshape } from './views.js';
 
 const TRANSPOSES = ['transposeA', 'transposeB'];
+const BIAS_RULE = ': one number for each column of the product';
 const MATMUL_OPTIONS = ['bias', 'activation', 'residual', ...TRANSPOSES, 'packedColumns'];
 
 /**
@@ -79,7 +80,8 @@ class RecordingTape implements Tape {
   matmul(a: Tensor, b: Tensor, options: MatmulOptions = {}): Tensor {
     checkOptions('matmul', options, MATMUL_OPTIONS);
     const out = this.#activated(a, b, options);
-    return options.residual === undefined ? out : this.add(out, options.residual);
+    if (options.residual === undefined) return out;
+    return this.#sum('matmul', out, this.#values.own('matmul: residual', options.residual));
   }
 
   #activated(a: Tensor, b: Tensor, options: MatmulOptions): Tensor {
@@ -104,7 +106,7 @@ class RecordingTape implements Tape {
     checkDepths('matmul', [a, k], [b, kOfB]);
     const packed = options.packedColumns !== undefined;
     if (packed) this.#values.expect('matmul: packed b', b, packedShape(k, n), 'bf16');
-    if (bias !== undefined) this.#values.expect('matmul: bias', bias, [n]);
+    if (bias !== undefined) this.#values.expect('matmul: bias', bias, [n], 'f32', BIAS_RULE);
     const out = this.#values.result(transposeA ? [m, n] : [...rows.slice(0, -1), n]);
     const operands = { a: a.id, b: b.id, out: out.id };
     const flags = { transposeA, transposeB, activation };
@@ -169,8 +171,15 @@ class RecordingTape implements Tape {
   }
 
   add(a: Tensor, b: Tensor): Tensor {
-    const terms = [this.#values.own('add: a', a), this.#values.own('add: b', b)];
-    return this.map(ADD, terms)[0] as Tensor; // one result
+    return this.#sum('add', this.#values.own('add: a', a), this.#values.own('add: b', b));
+  }
+
+  #sum(what: string, a: Tensor, b: Tensor): Tensor {
+    if (broadcastShape([a.shape, b.shape]) === undefined) {
+      mismatch(`${what}: ${formatShape(b.shape)} is added to ${formatShape(a.shape)}: aligned at ` +
+        'the last axis, sizes are equal or 1');
+    }
+    return this.map(ADD, [a, b])[0] as Tensor; // one result
   }
 
   relu(a: Tensor): Tensor {

@@ -116,6 +116,18 @@ test.each<[string, Build, string]>([
     (tape, a) => concat(tape, [a, slice(tape, a, { axis: 1, from: 0, to: 1 })], 2),
     'concat: (2, 2, 3) and (2, 1, 3) along axis 2, all other axes are the same',
   ],
+  [
+    'a third of other sizes', (tape, a) => concat(tape, [a, a, tape.input([4, 5, 3])], 0),
+    'concat: (2, 2, 3) and (4, 5, 3) along axis 0, all other axes are the same',
+  ],
+  [
+    'one along no axis', (tape, a) => concat(tape, [a], 7),
+    'concat of (2, 2, 3): it has no axis 7',
+  ],
+  [
+    'a negative margin of axis 0', (tape, a) => pad(tape, a, [{ axis: 0, before: -1, after: 0 }]),
+    'pad of (2, 2, 3): -1 before and 0 after axis 0',
+  ],
   ['nothing side by side', (tape) => concat(tape, [], 1), 'concat of no tensors'],
   [
     'another number of elements', (tape, a) => reshape(tape, a, [4, 2]),

@@ -1,7 +1,7 @@
 import { checkArgument, checkOperands } from './argument-check.js';
 import type { Shape } from './contract.js';
 import { GpuError } from './errors.js';
-import { checkOptions } from './operand-check.js';
+import { checkF32, checkOptions, joinedShape } from './operand-check.js';
 import { broadcasts, broadcastStrides, checkShape, elementCount, formatShape } from './shape.js';
 import type { Tape, Tensor, ViewOf } from './tensor.js';
 import { stridesOf } from './view.js';
@@ -124,7 +124,13 @@ export function pad(
   checkOperands('pad', tape, { a });
   checkArgument('pad: margins', margins, 'a list');
   for (const margin of margins) checkOptions('pad', margin, ['axis', 'before', 'after']);
-  for (const { axis } of margins) sizeOf('pad', a, axis);
+  checkF32('pad', a);
+  for (const { axis, before, after } of margins) {
+    sizeOf('pad', a, axis);
+    if (![before, after].every((count) => Number.isSafeInteger(count) && count >= 0)) {
+      fail(`pad of ${formatShape(a.shape)}: ${before} before and ${after} after axis ${axis}`);
+    }
+  }
   if (new Set(margins.map(({ axis }) => axis)).size < margins.length) {
     fail(`pad of ${formatShape(a.shape)}: an axis has two margins`);
   }
@@ -139,9 +145,6 @@ export function pad(
   const padded = [...sizes];
   for (const { axis, before, after } of margins) {
     const size = a.shape[axis] ?? 0;
-    if (![before, after].every((count) => Number.isSafeInteger(count) && count >= 0)) {
-      fail(`pad of ${formatShape(a.shape)}: ${before} before and ${after} after axis ${axis}`);
-    }
     starts[axis - 1] = before;
     padded[axis - 1] = before + size + after;
   }
@@ -161,12 +164,19 @@ export function concat(
 ): Tensor {
   checkOperands('concat', tape);
   checkArgument('concat: tensors', tensors, 'a list');
-  const [first] = tensors;
-  if (first === undefined || tensors.length === 1) return first ?? fail('concat of no tensors');
-  // In halves, so that no element is copied more than log₂ times.
+  for (const tensor of tensors) checkArgument('concat: one of the tensors', tensor, 'a tensor');
+  const [first = fail('concat of no tensors'), ...others] = tensors;
+  for (const { shape } of others) joinedShape('concat', first.shape, shape, axis);
+  sizeOf('concat', first, axis);
+  return inHalves(tape, tensors, axis);
+}
+
+/** So that no element is copied more than log₂ times. */
+function inHalves(tape: Pick<Tape, 'concat'>, tensors: readonly Tensor[], axis: number): Tensor {
+  if (tensors.length === 1) return tensors[0] as Tensor; // it has one
   const half = Math.ceil(tensors.length / 2);
   const [a, b] = [tensors.slice(0, half), tensors.slice(half)];
-  return tape.concat(concat(tape, a, axis), concat(tape, b, axis), axis);
+  return tape.concat(inHalves(tape, a, axis), inHalves(tape, b, axis), axis);
 }
 
 function sizeOf(what: string, a: Tensor, axis: number): number {

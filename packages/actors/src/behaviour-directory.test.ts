@@ -36,3 +36,8 @@ test('ACTORS_DEFINITION_INVALID: too long a name, too many behaviours', () => {
     'behaviour C is number 1025, at most 1024 fit',
   );
 });
+
+test.each([undefined, null, {}, 'Counter'])('ACTORS_DEFINITION_INVALID: %j is none', (given) => {
+  expect(() => new BehaviourDirectory(regionOf()).indexOf(given as never))
+    .toThrow('is no behaviour; actor(…) makes one');
+});

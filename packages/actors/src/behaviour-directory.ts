@@ -9,6 +9,7 @@
  *   refers to.
  */
 import type { Region } from '@ganglion/memory';
+import { isBehaviour } from './behaviour.js';
 import { packShape, shapeOf, unpackShape } from './behaviour-shape.js';
 import type { BehaviourShape } from './behaviour-shape.js';
 import type { AnyBehaviour } from './contract/behaviour.js';
@@ -27,7 +28,7 @@ export class BehaviourDirectory {
   /** The same by object, which costs no text. */
   private readonly known = new WeakMap<AnyBehaviour, number>();
   /** The behaviour that was looked up last. */
-  private last: AnyBehaviour | undefined;
+  private last: object = {};
   private lastIndex = 0;
   private seen = 0;
   /** By index, of the entries that were read (DIRECTORY-1). */
@@ -45,6 +46,10 @@ export class BehaviourDirectory {
     if (behaviour === this.last) return this.lastIndex;
     let index = this.known.get(behaviour);
     if (index === undefined) {
+      if (!isBehaviour(behaviour)) {
+        throw new ActorsError('ACTORS_DEFINITION_INVALID',
+          `${behaviour === undefined ? 'undefined' : 'this'} is no behaviour; actor(…) makes one`);
+      }
       index = this.indexOfVersion(behaviour, shapeOf(behaviour));
       this.known.set(behaviour, index);
     }

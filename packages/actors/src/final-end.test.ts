@@ -1,14 +1,19 @@
 /** An actor that stops and leaves one thing behind, which the short way must not pass over. */
 import { expect, test } from 'vitest';
 import { actor } from './behaviour.js';
+import type { ActorRef } from './contract/ref.js';
+import { inspectActor } from './inspect.js';
 import { f64, ref } from './kinds.js';
 import { ActorBlock } from './layouts.js';
+import type { ActorRefObject } from './ref-object.js';
 import { steppedSystem } from './testing/stepped.js';
 
 const Leaver = actor(import.meta.url, 'Leaver', {
   state: {},
-  messages: { end: {}, timed: {}, named: {}, watch: { other: ref() } },
+  messages: { request: {}, end: {}, timed: {}, named: {}, watch: { other: ref() } },
   receive: {
+    // No name is kept from the messages of timers.
+    request: () => undefined,
     end: (self) => self.stop(),
     timed: (self) => {
       self.after(1_000, self.ref).end();
@@ -97,4 +102,17 @@ test('RELATIONS-4: an actor that is watched leaves no record', async () => {
   watcher.tell.end();
   await system.settle();
   expect(thread.relations.records.used).toBe(0);
+});
+
+test('an actor that has ended is inspected without what the next of its block does', async () => {
+  const { system, thread, leaver } = oneWorker();
+  const gone = leaver() as ActorRef as ActorRefObject;
+  system.exit(gone, 'killed');
+  await system.settle();
+  const next = thread.spawn(Wide, {}, thread.here);
+  const block = thread.blockOf(next.low);
+  thread.words[block + ActorBlock.word.incarnation] = 4;
+  thread.words[block + ActorBlock.word.exitReason] = 1;
+  expect(inspectActor(thread, gone.low, gone.high))
+    .toMatchObject({ id: 'an ended actor#1', state: 'exited', restarts: 0, lastExit: undefined });
 });

@@ -73,7 +73,7 @@ describe('fields of the kind gpuRef', () => {
     const other = system.spawn(1, Keeper, { kept: buffer });
     expect(plain(await settled(other.ask.kept()))).toEqual(plain(buffer));
     expect(() => system.spawn(1, Keeper, { kept: {} as GpuRef })).toThrow(
-      'Keeper: state field kept is object, must be memory of a device of this system');
+      'Keeper: state field kept is an object, must be memory of a device of this system');
   });
 
   test.each([

@@ -68,8 +68,8 @@ function inspectBlock(
     kind,
     behaviour: kind === 'actor' ? thread.behaviourName(thread.behaviourOf(low, high)) : '',
     state: alive ? stateName(Atomics.load(words, block + word.phase)) : 'exited',
-    lastExit: reasonOf(Atomics.load(words, block + word.exitReason)),
-    restarts: Math.max(0, Atomics.load(words, block + word.incarnation) - 1),
+    lastExit: alive ? reasonOf(Atomics.load(words, block + word.exitReason)) : undefined,
+    restarts: Math.max(0, thread.incarnationOf(low, high) - 1),
     worker,
     mailbox: alive ? Math.max(0, debt) : 0,
     dropped: alive ? thread.dropped.of(low, high) : 0,
@@ -81,7 +81,8 @@ function inspectBlock(
 
 /** One actor. */
 export function inspectActor(thread: ActorThread, low: number, high: number): ActorInfo {
-  return inspectBlock(thread, low, high, thread.describe(low), 'actor');
+  const id = `${thread.behaviourName(thread.behaviourOf(low, high))}#${indexOfId(low)}`;
+  return inspectBlock(thread, low, high, id, 'actor');
 }
 
 /** What is in use. */

@@ -22,7 +22,8 @@ export const Signal = Object.freeze({
  * Bits for the control thread. `death`: the exit was a worker's death. `queued`: the actor is in
  * the control thread's stack.
  */
-export const Report = Object.freeze({ started: 1, exited: 2, death: 4, queued: 128 });
+export const Report =
+  Object.freeze({ started: 1, exited: 2, death: 4, terminating: 8, queued: 128 });
 
 /**
  * Where a message's payload is: in the slot, or in a block that the slot names. Fields of the kinds

@@ -26,7 +26,7 @@ import { checkedResult, readResult, writeResult } from './result-field.js';
 import { isLetter, returnLetter } from './returned-letters.js';
 import { isOfSuccessor } from './stamp.js';
 import type { ActorThread } from './thread.js';
-import { UnknownBehaviours } from './unknown-behaviours.js';
+import { importAll, UnknownBehaviours } from './unknown-behaviours.js';
 import { decodeUtf8 } from './utf8.js';
 import { IN_BLOCK, nameBlock, payloadIn } from './value-message.js';
 
@@ -282,14 +282,7 @@ function settle(thread: ActorThread, slot: number): void {
     else thread.asks.resolveWith(ticket, thread.asks.decode(ticket, slot));
   } catch (error) {
     if (error instanceof UnknownBehaviours) {
-      Promise.all(error.indices.map((index) => thread.importProgram(index))).then(
-        () => settle(thread, slot),
-        (cause: unknown) => {
-          thread.asks.reject(ticket, () => cause as ActorsError);
-          thread.dropPayload(slot);
-          thread.mail.release(slot);
-        },
-      );
+      void importAll(thread, error.indices).then(() => settle(thread, slot));
       return;
     }
     thread.asks.reject(ticket, () => error as ActorsError);

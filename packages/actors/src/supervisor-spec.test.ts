@@ -31,9 +31,16 @@ describe('supervisor', () => {
     expect(supervisor({ children: [] })).toEqual({ ...supervisorDefaults, children: [] });
   });
 
+  test('an option that is undefined has its default', () => {
+    const options = { children: [], backoff: undefined, strategy: undefined };
+    expect(supervisor(options as never)).toEqual({ ...supervisorDefaults, children: [] });
+  });
+
   const refusals: readonly (readonly [text: string, options: object])[] = [
     ['supervisor has no option intensity', { children: [], intensity: 3 }],
     ['maxRestarts is -1', { children: [], maxRestarts: -1 }],
+    ['backoff is linear', { children: [], backoff: 'linear' }],
+    ['backoff is from -1 to -5 ms', { children: [], backoff: { fromMs: -1, toMs: -5 } }],
     ['withinMs is 0', { children: [], withinMs: 0 }],
     ['two children are named a', { children: [child('a', Idle), child('a', Idle)] }],
     ['strategy is oneForTwo', { children: [], strategy: 'oneForTwo' }],

@@ -86,7 +86,9 @@ export function supervisor(options: SupervisorOptions): SupervisorSpec {
     if (key !== 'children' && !Object.hasOwn(supervisorDefaults, key))
       throw invalid(`supervisor has no option ${key}`);
   }
-  const spec = Object.freeze({ ...supervisorDefaults, ...options }) as SupervisorSpec;
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  const { backoff, ...rest } = { ...supervisorDefaults, ...Object.fromEntries(given) };
+  const spec = Object.freeze({ ...rest, backoff: checkedBackoff(backoff) }) as SupervisorSpec;
   oneOf('strategy', spec.strategy, STRATEGIES);
   oneOf('autoShutdown', spec.autoShutdown, AUTO_SHUTDOWNS);
   if (!Number.isInteger(spec.maxRestarts) || spec.maxRestarts < 0 || spec.maxRestarts > 1_000_000) {
@@ -107,6 +109,12 @@ export function supervisor(options: SupervisorOptions): SupervisorSpec {
   }
   checkChildren(spec);
   return spec;
+}
+
+function checkedBackoff(backoff: SupervisorPolicy['backoff']): SupervisorPolicy['backoff'] {
+  if (backoff === 'none') return backoff;
+  if (typeof backoff === 'object' && backoff !== null) return exponential(backoff);
+  throw invalid(`backoff is ${String(backoff)}; it must be 'none' or made by exponential`);
 }
 
 function checkChildren(spec: SupervisorSpec): void {

@@ -14,7 +14,7 @@ import { BehaviourDirectory } from './behaviour-directory.js';
 import { ThreadBuffers } from './buffers.js';
 import { DeadLetters } from './dead-letters.js';
 import { DropCounts } from './drop-counts.js';
-import { ActorsError } from './errors.js';
+import { ActorsError, textOf } from './errors.js';
 import type { TargetObject } from './generated/senders.js';
 import type { Spawner } from './generated/spawners.js';
 import type { ActorId } from './contract/ref.js';
@@ -40,7 +40,7 @@ import { createThreadScratch } from './scratch.js';
 import { compileSpawn } from './spawn.js';
 import type { ThreadParts } from './thread-parts.js';
 import { ActorTimers } from './timers.js';
-import { UnknownBehaviours } from './unknown-behaviours.js';
+import { notImported, UnknownBehaviours } from './unknown-behaviours.js';
 import { handleLetter } from './returned-letters.js';
 import { endUnanswered, readReply, refuseRequest, sendReply } from './reply.js';
 import { valueCodec } from './value-codec.js';
@@ -103,6 +103,8 @@ export class ActorThread implements ProgramScope, RefHome {
   private readonly blocks: number;
   /** Behaviours of the refs in the value being decoded that this thread has not imported. */
   private readonly unknown = new Set<number>();
+  /** Why, by behaviour. Who is given a ref of one goes on; its use is refused (UNKNOWN-1). */
+  private readonly importFailures = new Map<number, string>();
 
   constructor(parts: ThreadParts) {
     const { memory, index, clock, timers, random, askTimeoutMs, runQueue } = parts;
@@ -169,8 +171,13 @@ export class ActorThread implements ProgramScope, RefHome {
     const known = this.programs[index];
     if (known !== undefined) return known;
     const { directory } = this;
-    const exported = await importBehaviour(directory.at(index), directory.shapeAt(index));
-    return (this.programs[index] ??= this.compile(exported));
+    try {
+      const exported = await importBehaviour(directory.at(index), directory.shapeAt(index));
+      return (this.programs[index] ??= this.compile(exported));
+    } catch (error) {
+      this.importFailures.set(index, textOf(error));
+      throw error;
+    }
   }
 
   protected compile(behaviour: AnyBehaviour): Program {
@@ -229,7 +236,7 @@ export class ActorThread implements ProgramScope, RefHome {
 
   requireRef(low: number): void {
     const behaviour = this.behaviourAt(low);
-    if (this.programs[behaviour] === undefined) throw new UnknownBehaviours([behaviour]);
+    if (this.mustImport(behaviour)) throw new UnknownBehaviours([behaviour]);
   }
 
   /** Requires the programs of the refs in a shared state. @throws UnknownBehaviours */
@@ -345,6 +352,10 @@ export class ActorThread implements ProgramScope, RefHome {
     return Atomics.load(this.words, system.word + SystemBlock.word.stopping) !== 0;
   }
 
+  private mustImport(behaviour: number): boolean {
+    return this.programs[behaviour] === undefined && !this.importFailures.has(behaviour);
+  }
+
   private behaviourAt(low: number): number {
     return this.words[this.blockOf(low) + BEHAVIOUR];
   }
@@ -356,11 +367,7 @@ export class ActorThread implements ProgramScope, RefHome {
     const program = this.programs[behaviour];
     if (program !== undefined) return program;
     void this.importProgram(behaviour).catch(() => undefined);
-    throw new ActorsError(
-      'ACTORS_BEHAVIOUR_UNKNOWN',
-      `behaviour ${this.behaviourName(behaviour)} is being imported on this thread; ` +
-        'import its module before using the ref',
-    );
+    throw notImported(this.behaviourName(behaviour), this.importFailures.get(behaviour));
   }
 
   private encodeRef(ref: ActorRefObject): readonly number[] {
@@ -377,7 +384,7 @@ export class ActorThread implements ProgramScope, RefHome {
   private decodeRef(payload: unknown): ActorRefObject {
     const [low, high] = payload as readonly [number, number];
     const behaviour = this.behaviourOf(low, high);
-    if (behaviour >= 0 && this.programs[behaviour] === undefined) this.unknown.add(behaviour);
+    if (behaviour >= 0 && this.mustImport(behaviour)) this.unknown.add(behaviour);
     return this.refAt(low, high) ?? this.makeRef(low, high);
   }
 }

@@ -35,9 +35,12 @@ export interface TimerRequest {
   readonly isInterval: boolean;
 }
 
+/** No name, for a message may have any. */
+const REQUEST: unique symbol = Symbol('request');
+
 /** The object that `after` and `every` return: methods by message name. */
 export interface LaterObject {
-  readonly request: TimerRequest;
+  readonly [REQUEST]: TimerRequest;
 }
 
 /** Makes a timer whose message `compose` writes. */
@@ -50,9 +53,9 @@ export function laterClass(
   make: TimerMake,
 ): new (request: TimerRequest) => LaterObject {
   class Later implements LaterObject {
-    readonly request: TimerRequest;
+    readonly [REQUEST]: TimerRequest;
     constructor(request: TimerRequest) {
-      this.request = request;
+      this[REQUEST] = request;
     }
   }
   for (const [index, [name, kind]] of Object.entries(program.behaviour.messages).entries()) {
@@ -61,7 +64,7 @@ export function laterClass(
     Object.defineProperty(Later.prototype, name, {
       value(this: Later, payload: unknown): number {
         compose ??= composer(thread, kind, index, owner);
-        return make(this.request, compose, payload);
+        return make(this[REQUEST], compose, payload);
       },
     });
   }

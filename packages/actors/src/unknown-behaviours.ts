@@ -1,4 +1,10 @@
-/** Behaviours that a thread has not imported yet. */
+/**
+ * Behaviours that a thread has not imported yet.
+ *
+ * UNKNOWN-1: a failed import ends only actors of that behaviour. Who is given a ref to one goes on,
+ *   and each use of the ref is refused.
+ */
+import { ActorsError } from './errors.js';
 import { ActorBlock } from './layouts.js';
 import type { ActorThread } from './thread.js';
 
@@ -38,4 +44,19 @@ export function missingPrograms(thread: ActorThread, block: number): readonly nu
     if (error instanceof UnknownBehaviours) return error.indices;
     throw error;
   }
+}
+
+/** Tries to import behaviours. Rejects only for `own`, that of the actor which waits. */
+export async function importAll(
+  thread: ActorThread, behaviours: readonly number[], own?: number,
+): Promise<void> {
+  await Promise.all(behaviours.map((behaviour) => thread.importProgram(behaviour).catch((error) => {
+    if (behaviour === own) throw error;
+  })));
+}
+
+/** The refusal of a ref's use. @param failure why the import has failed, if it has */
+export function notImported(name: string, failure: string | undefined): ActorsError {
+  return new ActorsError('ACTORS_BEHAVIOUR_UNKNOWN', failure ??
+    `behaviour ${name} is being imported on this thread; import its module before using the ref`);
 }

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { actor } from './behaviour.js';
 import type { ActorRef } from './contract/ref.js';
 import { ActorsError, textOf } from './errors.js';
@@ -95,6 +95,20 @@ describe('WAITING-1, ACTORS-O4: tellWait', () => {
     await sink.tellWait.wait();
     await system.settle();
     expect([seen, system.main.waits.size]).toEqual([[7], 0]);
+  });
+
+  test('STRETCH-1: late in a stretch it sends, and resolves with the timers', async () => {
+    const system = systemOf();
+    const sink = system.spawn(0, Sink);
+    await sink.tellWait.add({ n: 1 });
+    const late = vi.spyOn(system.main.clock, 'monotonicMs').mockReturnValue(1e9);
+    let isResolved = false;
+    void sink.tellWait.add({ n: 2 }).then(() => (isResolved = true));
+    late.mockRestore();
+    await system.settle();
+    expect([seen, isResolved]).toEqual([[1, 2], false]);
+    await system.time.run(1);
+    expect(isResolved).toBe(true);
   });
 
   test.each(['main', 'local', 'remote'])('from %s: each waits, in order', async (from) => {

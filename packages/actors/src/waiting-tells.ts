@@ -26,13 +26,13 @@ import { MAX_PENDING_ASKS } from './limits.js';
 import { copyParts, isOverLimit } from './memory.js';
 import { CONTROL_THREAD, HOLDS_REFS } from './phases.js';
 import type { CompiledMessage } from './program.js';
+import { Stretch } from './stretch.js';
 import type { ActorThread } from './thread.js';
 import { encodeFor, writeEncoded } from './value-message.js';
 
 /** Defaults of `ref.tellWait`. */
 export const tellWaitDefaults: Required<TellWaitOptions> = Object.freeze({ timeoutMs: 5_000 });
 
-const SENT = Promise.resolve();
 const PAUSE_MIN_MS = 1;
 const PAUSE_MAX_MS = 16;
 const { plain, word } = ActorBlock;
@@ -74,6 +74,7 @@ type Target = Readonly<Record<string, (first: unknown, second: unknown) => Promi
 /** See the file's header. */
 export class WaitingTells {
   readonly #thread: ActorThread;
+  readonly #stretch: Stretch;
   readonly #lines = new Map<string, Line>();
   #size = 0;
   /** No deadline is earlier. */
@@ -86,6 +87,7 @@ export class WaitingTells {
 
   constructor(thread: ActorThread) {
     this.#thread = thread;
+    this.#stretch = new Stretch(thread);
   }
 
   /** How many wait. */
@@ -150,6 +152,7 @@ export class WaitingTells {
   /** Rejects everything that waits, and whatever comes later. */
   failAll(error: () => ActorsError): void {
     this.#stopped = error;
+    this.#stretch.end();
     this.#timer?.cancel();
     this.#timer = undefined;
     for (const { waiters } of this.#lines.values())
@@ -158,14 +161,14 @@ export class WaitingTells {
     this.#size = 0;
   }
 
-  /** Not `async`: a tell that has room makes no promise. */
+  /** Not `async`: a tell that has room seldom makes a promise. */
   #tell(to: Receiver, message: CompiledMessage, payload: unknown, options: unknown): Promise<void> {
     try {
       if (this.#stopped !== undefined) throw this.#stopped();
       const { timeoutMs } = resolveTellWaitOptions(options as TellWaitOptions | undefined);
       const isFirst = this.#lines.size === 0 || !this.#lines.has(keyOf(to));
       if (isFirst && this.#mayFit(to) && hasRoom(() => message.tell(to.low, to.high, payload)))
-        return SENT;
+        return this.#stretch.go();
       return this.#wait(to, message, payload, timeoutMs);
     } catch (error) {
       return Promise.reject(error);

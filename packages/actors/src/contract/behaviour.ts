@@ -155,7 +155,8 @@ export interface IsolateDefinition<S, A, M extends Messages, V = unknown>
   readonly mailbox?: Overflow;
   /**
    * Runs when the actor ends or before it is restarted, except after `killed`. The exit is complete
-   * when its promise settles; a supervisor waits for the child's `shutdownMs`, then kills.
+   * when its promise settles; a supervisor waits for the child's `shutdownMs`, then kills. If that
+   * is 0, a child that exits by itself has 5,000 ms.
    */
   readonly terminate?: (self: IsolateSelf<S, M>, reason: ExitReason) => void | Promise<void>;
   /**

@@ -9,7 +9,7 @@ export interface ActorInfo {
   /** Name of the behaviour; '' for system and supervisors. */
   readonly behaviour: string;
   readonly state: 'starting' | 'running' | 'terminating' | 'down' | 'exited';
-  /** Reason of the last exit, if there was one. */
+  /** Reason of the last exit, if there was one. Nothing is kept of an actor that has `exited`. */
   readonly lastExit: ExitReason | undefined;
   /** Completed starts after the first. */
   readonly restarts: number;

@@ -6,6 +6,7 @@ import type { Timer } from '@ganglion/runtime/contract';
 import { textOf } from '../errors.js';
 import type { PlannedActor, PlannedChild } from '../protocol.js';
 import type { IdWords } from '../spawn.js';
+import { childDefaults } from '../supervisor-spec.js';
 import { RecentTimes } from './restart-policy.js';
 import { NOBODY, notStarted } from './supervision.js';
 import type { Ending, Node, Parent, StartOutcome, SupervisedActors } from './supervision.js';
@@ -26,6 +27,7 @@ export class ActorNode implements Node {
   #onStart: ((outcome: StartOutcome) => void) | undefined;
   #onStop: (() => void) | undefined;
   #startTimer: Timer | undefined;
+  #exitTimer: Timer | undefined;
   #tooLate = false;
   #stopped: Promise<void> = Promise.resolve();
 
@@ -68,6 +70,13 @@ export class ActorNode implements Node {
     if (this.#state !== 'starting' || this.#tooLate) return;
     this.#state = 'running';
     this.#settleStart({ state: 'running' });
+  }
+
+  /** The actor exits, and its `terminate` has returned a promise (SUPERVISION-7). */
+  terminating(): void {
+    const limitMs = this.plan.shutdownMs || childDefaults.shutdownMs;
+    if (this.state !== 'running' || limitMs === Infinity) return;
+    this.#exitTimer = this.#actors.timers.after(limitMs, () => this.#actors.kill(this.#id));
   }
 
   /** Its worker ended, or does not answer a kill, while the system stops: it never runs again. */
@@ -116,10 +125,12 @@ export class ActorNode implements Node {
     return this.stop();
   }
 
-  release(): void {
-    if (this.#id === NOBODY) return;
-    this.#actors.release(this.#id);
+  release(): readonly IdWords[] {
+    const id = this.#id;
+    if (id === NOBODY) return [];
+    this.#actors.release(id);
     this.#id = NOBODY;
+    return [id];
   }
 
   #place(): void {
@@ -166,6 +177,7 @@ export class ActorNode implements Node {
   }
 
   #settleStop(): void {
+    this.#exitTimer?.cancel();
     this.#onStop?.();
     this.#onStop = undefined;
   }

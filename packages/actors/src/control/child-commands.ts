@@ -28,19 +28,20 @@ export interface Commanded extends Parent {
   unsettled(): Promise<void> | undefined;
   isRestarting(child: Node): boolean;
   add(plan: PlannedChild): Node;
-  forget(child: Node): void;
+  /** As `Node.release`. */
+  forget(child: Node): readonly IdWords[];
   terminate(child: Node): Promise<void>;
 }
 
 /** See the file's header. */
 export class ChildCommands {
   readonly #supervisor: Commanded;
-  readonly #actors: Pick<SupervisedActors, 'nodeOf'>;
+  readonly #actors: Pick<SupervisedActors, 'nodeOf' | 'ended'>;
   #last: Promise<unknown> = Promise.resolve();
   /** Names the children of a simpleOneForOne supervisor. */
   #serial = 0;
 
-  constructor(supervisor: Commanded, actors: Pick<SupervisedActors, 'nodeOf'>) {
+  constructor(supervisor: Commanded, actors: Pick<SupervisedActors, 'nodeOf' | 'ended'>) {
     this.#supervisor = supervisor;
     this.#actors = actors;
   }
@@ -78,7 +79,7 @@ export class ChildCommands {
       case 'restartChild':
         return this.#start(this.#down(command.id));
       case 'deleteChild':
-        this.#supervisor.forget(this.#down(command.id));
+        await this.#forget(this.#down(command.id));
         return [];
       default:
         throw this.#wrong(command);
@@ -110,7 +111,7 @@ export class ChildCommands {
     try {
       return await this.#start(child);
     } catch (error) {
-      if (child.state === 'down') this.#supervisor.forget(child);
+      if (child.state === 'down') await this.#forget(child);
       throw error;
     }
   }
@@ -132,8 +133,13 @@ export class ChildCommands {
     await this.#supervisor.terminate(child);
     const { restart } = child.plan;
     const gone = restart === 'temporary' || this.#supervisor.spec.strategy === 'simpleOneForOne';
-    if (gone && child.state === 'down') this.#supervisor.forget(child);
+    if (gone && child.state === 'down') await this.#forget(child);
     return [];
+  }
+
+  /** SUPERVISION-6. */
+  #forget(child: Node): Promise<void> {
+    return this.#actors.ended(this.#supervisor.forget(child));
   }
 
   #find(given: string | IdWords): Node {

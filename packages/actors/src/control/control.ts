@@ -29,6 +29,7 @@ import { TurnTimes } from '../turn-times.js';
 import { decodeUtf8 } from '../utf8.js';
 import { workerThread } from '../worker-threads.js';
 import type { ActorNode } from './actor-node.js';
+import { FinalEnds } from './final-ends.js';
 import { runLoop } from './loop.js';
 import type { Ending, SupervisedActors } from './supervision.js';
 import { TreeRequests } from './tree-requests.js';
@@ -64,6 +65,7 @@ export class Control implements SupervisedActors {
   readonly #thread: ActorThread;
   readonly #sleeper: Sleeper;
   readonly #nodes = new Map<number, ActorNode>();
+  readonly #finalEnds = new FinalEnds(({ low, high }) => this.#thread.isAlive(low, high));
   readonly #requests: TreeRequests;
   readonly #workers: Workers;
   readonly #watchdog: Watchdog;
@@ -146,7 +148,7 @@ export class Control implements SupervisedActors {
 
   /** True while something waits that no other thread will announce. */
   get isBusy(): boolean {
-    return this.#exchange?.isBusy === true;
+    return this.#finalEnds.isDue || this.#exchange?.isBusy === true;
   }
 
   /** Does what waits: replies, and what actors report. */
@@ -154,6 +156,7 @@ export class Control implements SupervisedActors {
     if (this.#exchange === undefined) drainInbox(this.#thread);
     else this.#exchange.step();
     this.#thread.mail.notices.takeReports((index, bits) => this.#reported(index, bits));
+    this.#finalEnds.look();
   }
 
   /** Handles a message of the main thread. */
@@ -204,6 +207,10 @@ export class Control implements SupervisedActors {
     this.#nodes.delete(indexOfId(id.low));
     this.#exchange?.released(id);
     this.#thread.mail.notices.signal(id.low, id.high, Signal.end);
+  }
+
+  ended(ids: readonly IdWords[]): Promise<void> {
+    return this.#finalEnds.of(ids);
   }
 
   open(parent: IdWords, epoch = this.#epochOf(parent)): IdWords {
@@ -288,6 +295,7 @@ export class Control implements SupervisedActors {
     const node = this.#nodes.get(index);
     if (node === undefined) return;
     if ((bits & Report.started) !== 0) node.started();
+    if ((bits & Report.terminating) !== 0) node.terminating();
     if ((bits & Report.exited) === 0) return;
     const event = (bits & Report.death) === 0 ? undefined : this.#workers.deaths;
     node.exited({ ...this.#endingOf(index), event });

@@ -17,6 +17,9 @@
  *   reason, and never a failure.
  * SUPERVISION-5: a supervisor does one thing at a time with its group. A failure in the midst of
  *   it takes over: what is under way is dropped, and the group stopped and started anew.
+ * SUPERVISION-6: a request that ends actors for good is answered when they have ended.
+ * SUPERVISION-7: the `terminate` of a child that exits by itself has the time of a stop too; where
+ *   that is none, the default.
  */
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
 import type { ExitReason } from '../contract/behaviour.js';
@@ -44,6 +47,8 @@ export interface SupervisedActors {
   kill(id: IdWords): void;
   /** Ends an actor that is down for good. */
   release(id: IdWords): void;
+  /** Resolves when actors that were released have ended. */
+  ended(ids: readonly IdWords[]): Promise<void>;
   /**
    * Makes a supervisor's block. @param epoch of the lease that a tree runs under, of a root
    * @throws ActorsError ACTORS_ACTORS_EXHAUSTED
@@ -91,8 +96,11 @@ export interface Node {
   stop(): Promise<void>;
   /** The same at once, for everybody below it as well. */
   kill(): Promise<void>;
-  /** Ends it for good; it is down. It may be started again, as another actor. */
-  release(): void;
+  /**
+   * Ends it for good; it is down. It may be started again, as another actor.
+   * @returns the actors that are to end
+   */
+  release(): readonly IdWords[];
 }
 
 /** The supervisor as its children see it. */

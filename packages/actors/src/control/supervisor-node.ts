@@ -118,13 +118,13 @@ export class SupervisorNode implements Node, Parent {
     return this.stop();
   }
 
-  release(): void {
-    if (this.#id !== NOBODY) {
-      for (const child of [...this.#children.values()].toReversed()) child.release();
-      this.#actors.close(this.#id);
-      this.#id = NOBODY;
-    }
+  release(): readonly IdWords[] {
+    const children = this.#id === NOBODY ? [] : [...this.#children.values()];
+    const ids = children.toReversed().flatMap((child) => child.release());
+    if (this.#id !== NOBODY) this.#actors.close(this.#id);
+    this.#id = NOBODY;
     this.#onReleased();
+    return ids;
   }
 
   childExited(child: Node, ending: Ending): void {
@@ -183,12 +183,13 @@ export class SupervisorNode implements Node, Parent {
   }
 
   /** Ends a child that is down for good; it is no child any more. */
-  forget(child: Node): void {
-    child.release();
+  forget(child: Node): readonly IdWords[] {
+    const ids = child.release();
     const { id } = child.plan;
-    if (this.#children.get(id) !== child) return;
+    if (this.#children.get(id) !== child) return ids;
     this.#children.delete(id);
     this.#actors.changed({ kind: 'forgotten', parent: this.#id, id });
+    return ids;
   }
 
   /** Stops a child and does not start it again. */

@@ -64,17 +64,19 @@ export class TreeRequests {
         tell({ kind: 'supervised', request, root });
         return;
       }
-      tell({ kind: 'done', request, result: await this.#do(asked) });
+      tell({ kind: 'done', request, result: await this.#do(actors, asked) });
     } catch (error) {
       const code = error instanceof ActorsError ? error.code : 'ACTORS_START_FAILED';
       tell({ kind: 'refused', request, code, text: textOf(error) });
     }
   }
 
-  async #do(asked: Exclude<TreeRequest, { readonly kind: 'supervise' }>): Promise<CommandResult> {
+  async #do(
+    actors: SupervisedActors, asked: Exclude<TreeRequest, { readonly kind: 'supervise' }>,
+  ): Promise<CommandResult> {
     switch (asked.kind) {
       case 'command': return this.#find(asked.root, asked.path).commands.run(asked.command);
-      case 'stopTree': await this.#stopTree(asked.root); return [];
+      case 'stopTree': await this.#stopTree(actors, asked.root); return [];
       case 'keepTree': this.#clusterWide()?.keepTree(asked.name, asked.plan); return [];
       case 'register': await this.#clusterWide()?.register(asked.name, asked.actor); return [];
       case 'unregister': this.#clusterWide()?.unregister(asked.name); return [];
@@ -122,16 +124,16 @@ export class TreeRequests {
     const root = this.plant(actors, name, spec);
     const outcome = await root.start();
     if (outcome.state === 'running') return root.id;
-    root.release();
+    await actors.ended(root.release());
     throw new ActorsError('ACTORS_START_FAILED', outcome.text);
   }
 
   /** A tree that has ended, by itself or by another request, is stopped. */
-  async #stopTree({ low, high }: IdWords): Promise<void> {
+  async #stopTree(actors: SupervisedActors, { low, high }: IdWords): Promise<void> {
     for (const tree of this.#trees) {
       if (tree.id.low !== low || tree.id.high !== high) continue;
       await tree.stop();
-      tree.release();
+      await actors.ended(tree.release());
       return;
     }
   }

@@ -11,7 +11,7 @@ import { formOf } from '../form.js';
 import { Handoff } from '../handoffs.js';
 import { MessageSlot } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
-import type { FieldsLayout, PlacedField } from '../message-layout.js';
+import type { FieldsLayout } from '../message-layout.js';
 import { OUT_OF_LINE } from '../out-of-line.js';
 import { BY_REFERENCE } from '../phases.js';
 import { ActorRefObject } from '../ref-object.js';
@@ -19,6 +19,7 @@ import type { References } from '../references.js';
 import { strideOf } from '../series.js';
 import { compileIn } from './compile.js';
 import type { GeneratedMemory } from './compile.js';
+import { COERCED, isAndMustBe, isWrong } from './field-checks.js';
 import { HANDOFF_WORDS, handOffOf } from './handoffs.js';
 import { actor, blockOf, own, slotIn, slotWord } from './places.js';
 import { finishPost, Posted } from './posts.js';
@@ -67,23 +68,6 @@ export type TargetMaker = (low: number, high: number) => TargetObject;
 
 const PAYLOAD = MessageSlot.offset.inline / 4;
 
-const COERCED: Readonly<Partial<Record<PlacedField['kind'], string>>> = {
-  i32: '| 0',
-  u32: '>>> 0',
-  u8: '& 255',
-};
-
-const KIND_TEXT: Readonly<Record<string, string>> = {
-  u8: 'an integer from 0 to 255',
-  i32: 'an integer from -2147483648 to 2147483647',
-  u32: 'an integer from 0 to 4294967295',
-  f32: 'a number',
-  f64: 'a number',
-  ref: 'an actor reference of this system',
-  gpuRef: 'memory of a device of this system',
-  fields: 'an object with its fields',
-};
-
 /** The statements that read the fields of `fields` into `v0`, `v1` … and check them. */
 function readsOf({ fields }: FieldsLayout): string {
   const given = fields.length === 0 ? '' : 'if (fields == null) refusePayload();\n';
@@ -96,14 +80,6 @@ function readsOf({ fields }: FieldsLayout): string {
       return `const v${n} = fields.${name}; if (${isWrong(kind, `v${n}`)}) refuse${n}(v${n});`;
     })
     .join('\n');
-}
-
-function isWrong(kind: PlacedField['kind'], value: string): string {
-  if (kind === 'ref')
-    return `${value}?.constructor !== ActorRefObject || ${value}.home.system !== system`;
-  const coerced = COERCED[kind];
-  const isOutOfRange = coerced === undefined ? '' : ` || (${value} ${coerced}) !== ${value}`;
-  return `typeof ${value} !== 'number'${isOutOfRange}`;
 }
 
 /** The statements that write them to the payload at word `at`. */
@@ -129,20 +105,13 @@ function checkNames(
   owner: string,
 ): Readonly<Record<string, unknown>> {
   const refuser = (name: string, kind: string) => (given: unknown): never => {
-    throw new ActorsError(
-      'ACTORS_FIELD_INVALID',
-      `${owner}: ${name} is ${describe(given)}, must be ${KIND_TEXT[kind]}`,
-    );
+    throw new ActorsError('ACTORS_FIELD_INVALID', `${owner}: ${name} ${isAndMustBe(given, kind)}`);
   };
   return {
     scope, system: scope.system, ActorRefObject, ...GPU_REF_NAMES,
     refusePayload: refuser('its payload', 'fields'),
     ...Object.fromEntries(fields.map(({ name, kind }, n) => [`refuse${n}`, refuser(name, kind)])),
   };
-}
-
-function describe(given: unknown): string {
-  return typeof given === 'object' ? 'an object' : `${typeof given} ${String(given)}`;
 }
 
 /** Checks the fields of a message and sends nothing; compiled at its first call. */

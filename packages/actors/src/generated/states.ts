@@ -9,6 +9,7 @@ import type { FieldsLayout, PlacedField } from '../message-layout.js';
 import { ActorRefObject } from '../ref-object.js';
 import { compileIn } from './compile.js';
 import type { GeneratedMemory } from './compile.js';
+import { isAndMustBe, isWrong } from './field-checks.js';
 import { GPU_REF_NAMES, WRITE } from './views.js';
 
 /** What state writers need of their thread. */
@@ -41,7 +42,9 @@ export function stateNames(scope: StateScope, owner: string): Readonly<Record<st
 
 /** The statements that read the fields of `given` into `v0`, `v1` … and check them. */
 export function readStateOf({ fields }: FieldsLayout): string {
-  const isUnknown = ['true', ...fields.map(({ name }) => `name !== '${name}'`)].join(' && ');
+  // `at` is what a view has of its own, and no field's name.
+  const isUnknown = ['at', ...fields.map(({ name }) => name)]
+    .map((name) => `name !== '${name}'`).join(' && ');
   return `if (given === undefined) given = NO_FIELDS;
     else if (typeof given !== 'object' || given === null) refuse('', 'fields', given);
     for (const name in given) {
@@ -69,20 +72,10 @@ function readOf({ name, kind }: PlacedField, n: number): string {
     if (v${n} !== undefined) {
       const value = v${n};
       ${kind === 'gpuRef' ? `v${n} = checkedGpuRef(value, system);` : ''}
-      if (${isWrong(kind, n)}) refuse('${name}', '${kind}', value);
+      if (${kind === 'gpuRef' ? `v${n} === undefined` : isWrong(kind, 'value')})
+        refuse('${name}', '${kind}', value);
     }`;
 }
-
-function isWrong(kind: PlacedField['kind'], n: number): string {
-  if (kind === 'gpuRef') return `v${n} === undefined`;
-  if (kind !== 'ref') return `typeof value !== 'number'`;
-  return 'value?.constructor !== ActorRefObject || value.home.system !== system';
-}
-
-const WANTED: Readonly<Partial<Record<string, string>>> = {
-  ref: 'an actor reference of this system',
-  gpuRef: 'memory of a device of this system',
-};
 
 function refuser(owner: string): (name: string, kind: string, given: unknown) => never {
   return (name, kind, given) => {
@@ -92,7 +85,6 @@ function refuser(owner: string): (name: string, kind: string, given: unknown) =>
 
 function refusal(owner: string, name: string, kind: string, given: unknown): string {
   if (kind === '') return `${owner} has no state field ${name}`;
-  const type = given === null ? 'null' : typeof given;
-  if (kind === 'fields') return `${owner}: its state is ${type}, must be an object with its fields`;
-  return `${owner}: state field ${name} is ${type}, must be ${WANTED[kind] ?? 'a number'}`;
+  return `${owner}: ${kind === 'fields' ? 'its state' : `state field ${name}`} ` +
+    isAndMustBe(given, kind);
 }

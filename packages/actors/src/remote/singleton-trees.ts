@@ -64,7 +64,7 @@ export class SingletonTree implements Tenant {
     if (tree === undefined) return;
     const text = 'its lease is not held for certain any more';
     this.#parts.emit({ kind: 'exit', actor: this.#name, reason: 'killed', text });
-    this.#killed = tree.kill().then(() => tree.release());
+    this.#killed = tree.kill().then(() => void tree.release());
   }
 
   async end(): Promise<void> {

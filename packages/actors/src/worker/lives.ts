@@ -26,7 +26,9 @@ import { indexOfId } from '../actor-id.js';
 import { createFinalEnd, failureText, freeDetail } from '../final-end.js';
 import type { FinalEnd } from '../final-end.js';
 import { ActorBlock } from '../layouts.js';
-import { exitOf, EXITS, Phase, reasonNumber, reasonOf, Report, Signal } from '../phases.js';
+import {
+  CONTROL_THREAD, exitOf, EXITS, Phase, reasonNumber, reasonOf, Report, Signal,
+} from '../phases.js';
 import { endUnanswered, refuseRequest } from '../reply.js';
 import { hasFollowers, moveToFollower } from '../series.js';
 import type { IdWords } from '../spawn.js';
@@ -139,8 +141,7 @@ export class Lives {
     )
       return;
     const phase = Atomics.load(this.words, block + PHASE);
-    if ((bits & Signal.end) !== 0 && phase === Phase.down)
-      this.finalEnd(index, this.lastReason(block), undefined);
+    if ((bits & Signal.end) !== 0 && phase === Phase.down) this.endForGood(index);
     else if ((bits & Signal.start) === 0) return;
     else if (!exits && (phase === Phase.starting || phase === Phase.down)) {
       // A successor of the worker may have started it already.
@@ -230,6 +231,8 @@ export class Lives {
     if (!isThenable(terminated)) return after(terminated);
     this.words[block + SCHEDULED] = 1;
     Atomics.store(this.words, block + PHASE, Phase.terminating);
+    if (this.words[block + RESTART_TYPE] !== 0)
+      this.thread.mail.notices.report(index, Report.terminating);
     this.activations.hold(index, { kind: 'terminate' }, terminated, () => after(undefined),
       (failed) => after(textOf(failed)));
   }
@@ -247,10 +250,10 @@ export class Lives {
     this.ended(index, block, reason, text, new Error(text), Report.exited | Report.death);
   }
 
-  /** Ends an actor for good whose thread died in the midst of that. */
-  endAgain(index: number): void {
-    const block = this.blockOf(index);
-    this.finalEnd(index, this.lastReason(block), undefined);
+  /** Ends an actor that was released (FINAL-ENDS-1), or whose thread died in the midst of that. */
+  endForGood(index: number): void {
+    this.finalEnd(index, this.lastReason(this.blockOf(index)), undefined);
+    this.thread.mail.notices.wake(CONTROL_THREAD);
   }
 
   /** Nothing of the actor runs any more: its supervisor decides, or its block is free. */

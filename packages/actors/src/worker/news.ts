@@ -22,7 +22,7 @@ import type { Program } from '../program.js';
 import type { News } from '../relations.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
-import { UnknownBehaviours } from '../unknown-behaviours.js';
+import { importAll, UnknownBehaviours } from '../unknown-behaviours.js';
 import type { Instances } from './instances.js';
 import { ActorSelf } from './self.js';
 import type { WorkerHome } from './self.js';
@@ -198,7 +198,7 @@ export class NewsTurns {
   #whenImported(index: number, { low, high }: IdWords, behaviours: readonly number[]): void {
     const { notices } = this.#thread.mail;
     const block = this.#blockOf(index);
-    Promise.all(behaviours.map((behaviour) => this.#thread.importProgram(behaviour))).then(
+    importAll(this.#thread, behaviours, this.#words[block + plain.behaviour]).then(
       () => void notices.signal(low, high, Signal.related),
       (error: unknown) => {
         const isOwn = Atomics.load(this.#words, block + word.owner) === this.#thread.index;

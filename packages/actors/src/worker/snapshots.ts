@@ -9,7 +9,7 @@
  */
 import { ActorBlock } from '../layouts.js';
 import type { ActorThread } from '../thread.js';
-import { UnknownBehaviours } from '../unknown-behaviours.js';
+import { importAll, UnknownBehaviours } from '../unknown-behaviours.js';
 import type { ActorSelf } from './self.js';
 import { asTurn } from './turn-mark.js';
 
@@ -34,7 +34,7 @@ export function restoreSnapshot(thread: ActorThread, index: number, self: ActorS
   const encoded = heap.load(words[block + heapBlock], heap.sizeBytes(words[block + heapBlock]));
   freeSnapshot(thread, block);
   const afterImport = async (behaviours: readonly number[]): Promise<unknown> => {
-    await Promise.all(behaviours.map((each) => thread.importProgram(each)));
+    await importAll(thread, behaviours, own);
     return self.isOver ? undefined : restore();
   };
   const restore = (): unknown => {

@@ -10,7 +10,7 @@ import { ActorBlock } from '../layouts.js';
 import { Phase, Report } from '../phases.js';
 import type { Program } from '../program.js';
 import type { ActorThread } from '../thread.js';
-import { missingPrograms, UnknownBehaviours } from '../unknown-behaviours.js';
+import { importAll, missingPrograms, UnknownBehaviours } from '../unknown-behaviours.js';
 import type { Activation, Activations } from './activations.js';
 import { isFenced } from './fence.js';
 import { IN_TRANSIT } from './instances.js';
@@ -214,7 +214,7 @@ export class Starts {
       Atomics.load(this.#words, block + word.incarnation) === incarnation &&
       this.#words[block + plain.activation] === 0 &&
       Atomics.load(this.#words, block + word.phase) === phase;
-    Promise.all(behaviours.map((behaviour) => this.#thread.importProgram(behaviour))).then(
+    importAll(this.#thread, behaviours, this.#words[block + plain.behaviour]).then(
       () => { if (unchanged()) then(block); },
       (error: unknown) => {
         if (unchanged()) this.#end(index, 'behaviourUnknown', error);

@@ -268,7 +268,7 @@ export class Succession {
     if (this.#mail.notices.hasSignals(block)) this.#signalled.add(index);
     switch (Atomics.load(words, block + word.phase)) {
       case Phase.free:
-        lives.endAgain(index);
+        lives.endForGood(index);
         return;
       case Phase.down:
         lives.forget(block);

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { actor } from './behaviour.js';
 import type { AnyBehaviour } from './contract/behaviour.js';
 import { BehaviourDirectory } from './behaviour-directory.js';
@@ -26,10 +26,24 @@ test('what one thread publishes, another finds under the same index', () => {
   expect(here.at(3)).toEqual({ module: '', name: 'unpublished' });
 });
 
+test.each([['A', 1], ['B', 0]])('DIRECTORY-2: while a thread publishes A, another does %s', (
+  name, expected,
+) => {
+  const region = regionOf();
+  const [here, there, late] = [0, 1, 2].map(() => new BehaviourDirectory(region));
+  const store = vi.spyOn(Atomics, 'store').mockImplementationOnce((words, at, value) => {
+    store.mockRestore();
+    there.indexOf(named(name));
+    return Atomics.store(words as never, at, value as never);
+  });
+  expect([here, there, late].map((each) => each.indexOf(named('A'))))
+    .toEqual([expected, expected, expected]);
+});
+
 test('ACTORS_DEFINITION_INVALID: too long a name, too many behaviours', () => {
   const directory = new BehaviourDirectory(regionOf());
   expect(() => directory.indexOf(named('A', `file:///${'x'.repeat(1_000)}`))).toThrow(
-    'URL and name take 1009 bytes, at most 1004 fit',
+    'URL and name take 1009 bytes, at most 1000 fit',
   );
   for (let n = 0; n < MAX_BEHAVIOURS; n++) directory.indexOf(named(`B${n}`));
   expect(() => directory.indexOf(named('C'))).toThrow(

@@ -3,10 +3,10 @@
  * Append-only.
  *
  * DIRECTORY-1: an entry is read only after its `published` word is 1, and never changes then.
- * DIRECTORY-2: two threads that publish the same behaviour at once may make two entries; both
- *   mean the same.
- * DIRECTORY-3: a thread that ends between claiming and publishing leaves an entry that nobody
- *   refers to.
+ * DIRECTORY-2: a behaviour has one index. An entry counts when a compare-and-swap has made it the
+ *   last of a list, in which its thread has seen no other of that behaviour.
+ * DIRECTORY-3: a thread that loses that race, or ends before, leaves an entry that nobody refers
+ *   to.
  */
 import type { Region } from '@ganglion/memory';
 import { isBehaviour } from './behaviour.js';
@@ -30,12 +30,14 @@ export class BehaviourDirectory {
   /** The behaviour that was looked up last. */
   private last: object = {};
   private lastIndex = 0;
-  private seen = 0;
+  /** The word of the list that names the first entry which this thread has not seen. */
+  private link: number;
   /** By index, of the entries that were read (DIRECTORY-1). */
   private readonly names = new Map<number, ExportName>();
 
   constructor(region: Region<'system' | 'behaviours'>) {
     this.region = region;
+    this.link = region.plan.sections.system.word + SystemBlock.word.firstBehaviour;
   }
 
   /**
@@ -100,6 +102,10 @@ export class BehaviourDirectory {
     words[entry + BehaviourEntry.plain.returns] = shape.returns ? 1 : 0;
     words[entry + BehaviourEntry.plain.shapeBytes] = shapeBytes;
     Atomics.store(words, entry + BehaviourEntry.word.published, 1);
+    while (Atomics.compareExchange(words, this.link, 0, index + 1) !== 0) {
+      const earlier = this.look(key);
+      if (earlier !== undefined) return earlier;
+    }
     this.indices.set(key, index);
     return index;
   }
@@ -140,15 +146,13 @@ export class BehaviourDirectory {
     return words[entry + BehaviourEntry.plain.returns] === 1;
   }
 
-  /** Looks at entries that others have published since. */
+  /** Looks at the entries that have come to the list since. */
   private look(key: string): number | undefined {
     const { words, plan } = this.region;
-    const count = Atomics.load(words, plan.sections.system.word + SystemBlock.word.behaviours);
-    for (; this.seen < Math.min(count, MAX_BEHAVIOURS); this.seen++) {
-      const entry = plan.sections.behaviours.word + this.seen * ENTRY_WORDS;
-      if (Atomics.load(words, entry + BehaviourEntry.word.published) !== 1) break;
-      const found = keyOf(this.at(this.seen), this.shapeAt(this.seen)?.hash);
-      if (!this.indices.has(found)) this.indices.set(found, this.seen);
+    for (let next; (next = Atomics.load(words, this.link)) !== 0;) {
+      const index = next - 1;
+      this.indices.set(keyOf(this.at(index), this.shapeAt(index)?.hash), index);
+      this.link = plan.sections.behaviours.word + index * ENTRY_WORDS + BehaviourEntry.word.next;
     }
     return this.indices.get(key);
   }

@@ -264,7 +264,9 @@ export const SystemBlock = struct(128, {
   node: 'i32',
   /** Until when singletons may run here: monotonic milliseconds, modulo 2^32. */
   fenceMs: 'i32',
-  reserved: ['u8', 88],
+  /** 1 + the first entry of the directory's list; 0 = none (DIRECTORY-2). */
+  firstBehaviour: 'i32',
+  reserved: ['u8', 84],
 });
 
 /**
@@ -274,13 +276,15 @@ export const SystemBlock = struct(128, {
 export const BehaviourEntry = struct(1_024, {
   /** 1 once everything else is written. */
   published: 'i32',
+  /** As `firstBehaviour`, of the one behind it. */
+  next: 'i32',
   urlBytes: 'u32',
   nameBytes: 'u32',
   /** 1 if it declares `returned`. */
   returns: 'u32',
   /** 0 if there was no room for it: other nodes do not reach such actors. */
   shapeBytes: 'u32',
-  text: ['u8', 1_004],
+  text: ['u8', 1_000],
 });
 
 /** A registered name and its actor. Bytes are UTF-8 and zeros. */

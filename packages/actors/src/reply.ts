@@ -52,6 +52,7 @@ const FAILURES: readonly ActorsErrorCode[] = [
   'ACTORS_NOT_SUPPORTED',
   'ACTORS_ASK_TIMEOUT',
   'ACTORS_ACTORS_EXHAUSTED',
+  'ACTORS_HEAP_EXHAUSTED',
 ];
 
 /**

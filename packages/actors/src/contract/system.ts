@@ -238,7 +238,8 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
   nodes(): readonly (Neighbour & Partial<NodeReport>)[];
   /**
    * Leaves the cluster for good, and stops. The others know at once that its actors have ended.
-   * Mail that was sent to them before gets there first, for as long as `askTimeoutMs`.
+   * Mail that was sent to them before gets there first, for as long as `askTimeoutMs`. What waits
+   * at its own actors does not go back to other nodes.
    * @throws ActorsError ACTORS_UNREACHABLE if nobody can decide that now; the system goes on then
    */
   leave(): Promise<void>;

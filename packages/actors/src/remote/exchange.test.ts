@@ -81,6 +81,19 @@ test('an answer that cannot be read fails its ask', async () => {
   await expect(asked).rejects.toThrow('cannot be taken');
 });
 
+test('ACTORS_HEAP_EXHAUSTED: so does an answer for which there is no room', async () => {
+  const node = near();
+  const asked = (await standIn(node, 7)).ask.text();
+  asked.catch(() => undefined);
+  await node.system.settle();
+  fillHeap(node.system);
+  const { number } = node.link.last(FrameKind.ask);
+  const payload = msgpackCodec().encode('x'.repeat(900_000));
+  node.link.receive(FrameKind.reply, { number, payload });
+  await node.system.settle();
+  await expect(asked).rejects.toMatchObject({ code: 'ACTORS_HEAP_EXHAUSTED' });
+});
+
 test('a value that waited still says that it holds references', async () => {
   const node = near();
   const { link, system } = node;
@@ -395,4 +408,12 @@ test('INCOMING-1: repeats wait for room as other tells do', async () => {
   await system.settle();
   expect(await settled(system, total.ask.get())).toBe(200_010_000);
   expect(link.sent.map(({ kind }) => kind)).toEqual([FrameKind.pause, FrameKind.resume]);
+});
+
+test('INCOMING-1: a node that sends on is told of the pause at each multiple', () => {
+  const { link, system } = near();
+  const { low } = system.spawn(0, Total) as ActorRef as ActorRefObject;
+  for (let n = 0; n < 160 + 2 * 1_024; n++)
+    link.receive(FrameKind.tell, { low, high: 1 << 16, payload: new Uint8Array(4) });
+  expect(link.sent.map(({ kind }) => kind)).toEqual([FrameKind.pause, FrameKind.pause]);
 });

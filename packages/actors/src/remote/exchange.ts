@@ -141,7 +141,7 @@ export class Exchange {
       self: this.#peers.self,
       lease: (name) => this.#parts.seat.lease(name),
       peers: () => this.#peers.all,
-      isAwaited: (own) => this.#incoming.waitsFor(own),
+      awaited: (own) => this.#incoming.waitingFor(own),
       watch: (actor) => this.#watches.begin(this.#peers.self, actor),
       unbind: (standIn, exit) => {
         this.#bonds.broken(standIn);

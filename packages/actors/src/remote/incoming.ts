@@ -2,7 +2,8 @@
  * Messages of other nodes for actors of this one, and the answers on their way back.
  *
  * INCOMING-1: messages of one node to one actor are queued in the order in which they came. What a
- *   full mailbox refuses waits here; from so much on as PAUSE says the node keeps the rest.
+ *   full mailbox refuses waits here; from so much on as PAUSE says the node keeps the rest. It is
+ *   told again at each multiple of that, for a reference that was bound anew knows of no pause.
  * INCOMING-2: every ask is answered: by its actor, or here if there is no such actor or message, or
  *   its payload or its answer cannot cross.
  * INCOMING-3 (CLUSTER-C8): the time that remains to an ask runs from its arrival. One whose time is
@@ -53,7 +54,8 @@ interface Queue {
   readonly runs: { readonly reader: FrameReader; readonly arrivedMs: number }[];
   frames: number;
   bytes: number;
-  isPaused: boolean;
+  /** Multiples of PAUSE that the node was told of. */
+  pauses: number;
 }
 
 /** An ask that an actor here has not answered. */
@@ -92,11 +94,12 @@ export class IncomingMail {
     return this.#queues.size > 0;
   }
 
-  /** True while messages wait for room at an actor. */
-  waitsFor({ low, high }: IdWords): boolean {
-    for (const { own } of this.#queues.values())
-      if (own.low === low && own.high === high) return true;
-    return false;
+  /** How many messages wait for room at an actor. */
+  waitingFor({ low, high }: IdWords): number {
+    let count = 0;
+    for (const { own, frames } of this.#queues.values())
+      if (own.low === low && own.high === high) count += frames;
+    return count;
   }
 
   /**
@@ -111,15 +114,16 @@ export class IncomingMail {
     let queue = this.#queues.size === 0 ? undefined : this.#queues.get(queueKey(peer, own));
     if (queue === undefined) {
       if (this.#put(peer, own, frame, undefined)) return;
-      queue = { peer, own, runs: [], frames: 0, bytes: 0, isPaused: false };
+      queue = { peer, own, runs: [], frames: 0, bytes: 0, pauses: 0 };
       this.#queues.set(queueKey(peer, own), queue);
     }
     const { reader, frames } = frame.takeRun((attachment) => this.#attachments.hold(attachment));
     queue.runs.push({ reader, arrivedMs: this.#thread.clock.monotonicMs() });
     queue.frames += frames;
     queue.bytes += reader.bytes;
-    if (queue.isPaused || isBelow(queue, PAUSE)) return;
-    queue.isPaused = true;
+    const pauses = multiplesOf(queue, PAUSE);
+    if (pauses <= queue.pauses) return;
+    queue.pauses = pauses;
     peer.send(FrameKind.pause, this.#border.idHere(own));
   }
 
@@ -131,8 +135,8 @@ export class IncomingMail {
         const { peer, own, frames } = queue;
         this.#advance(queue);
         hasPut ||= queue.frames < frames;
-        if (queue.isPaused && isBelow(queue, RESUME)) {
-          queue.isPaused = false;
+        if (queue.pauses > 0 && multiplesOf(queue, RESUME) === 0) {
+          queue.pauses = 0;
           peer.send(FrameKind.resume, this.#border.idHere(own));
         }
         if (queue.frames === 0) this.#queues.delete(key);
@@ -171,7 +175,7 @@ export class IncomingMail {
 
   /** A node is gone (INCOMING-4). */
   forget(peer: Peer): void {
-    for (const queue of this.#queues.values()) if (queue.peer === peer) queue.isPaused = false;
+    for (const queue of this.#queues.values()) if (queue.peer === peer) queue.pauses = 0;
     for (const [ticket, question] of this.#questions)
       if (question.peer === peer) this.#questions.delete(ticket);
   }
@@ -319,6 +323,9 @@ function queueKey({ number }: Peer, { low, high }: IdWords): string {
   return `${number} ${idKey(low, high)}`;
 }
 
-function isBelow(queue: Queue, mark: Readonly<Record<keyof typeof PAUSE, number>>): boolean {
-  return queue.runs.length < mark.runs && queue.frames < mark.frames && queue.bytes < mark.bytes;
+/** How often a queue has reached a mark, by the measure in which it is largest. */
+function multiplesOf(
+  { runs, frames, bytes }: Queue, mark: Readonly<Record<keyof typeof PAUSE, number>>,
+): number {
+  return Math.floor(Math.max(runs.length / mark.runs, frames / mark.frames, bytes / mark.bytes));
 }

@@ -7,7 +7,7 @@
  * OUTGOING-2: what cannot be sent, and an answer that cannot be taken, fail that message alone.
  */
 import type { MessageShape } from '../behaviour-shape.js';
-import { textOf } from '../errors.js';
+import { ActorsError, textOf } from '../errors.js';
 import { ActorBlock, MessageSlot } from '../layouts.js';
 import { INLINE_BYTES } from '../limits.js';
 import { HOLDS_REFS, RETURNED_MESSAGE } from '../phases.js';
@@ -218,7 +218,8 @@ export class OutgoingMail {
       if (block !== 0) this.#attachments.settle(entered, block, isTaken);
     } catch (error) {
       const text = `has given an answer that cannot be taken: ${textOf(error)}`;
-      refuseRequest(thread, slot, 'ACTORS_VALUE_INVALID', text, 'inHand');
+      const isFull = error instanceof ActorsError && error.code === 'ACTORS_HEAP_EXHAUSTED';
+      refuseRequest(thread, slot, isFull ? error.code : 'ACTORS_VALUE_INVALID', text, 'inHand');
       return;
     }
     thread.finish(slot);

@@ -6,7 +6,8 @@
  *   ends with it. So two nodes that know different nodes may both want a shard, and one has it.
  * SHARD-3: a shard that belongs elsewhere is given up in order: every node says that it sends no
  *   more, the actors handle the mail that they have and are shut down, the lease is released. For
- *   each of that there is a limit; mail that comes later goes back to its senders.
+ *   each of that there is a limit, which for the mail is one of standing still; mail that comes
+ *   later goes back to its senders.
  */
 import { indexOfId } from '../actor-id.js';
 import type { Lease } from '@ganglion/distribution/contract';
@@ -29,7 +30,7 @@ const { scheduled } = ActorBlock.plain;
 const { owner, phase } = ActorBlock.word;
 /** Until the other nodes have answered, of whom none runs a user's code for that. */
 const ANSWER_MS = 1_000;
-/** Until actors have no mail, and again until they have shut down. */
+/** Until actors have less mail than before, and until they have shut down. */
 const REST_MS = 5_000;
 /** Until a node that leaves goes without having ended everything. */
 const LEAVE_MS = 20_000;
@@ -44,8 +45,8 @@ export interface ShardHolderParts {
   /** Every node that is known, this one included. */
   readonly peers: () => readonly Peer[];
   readonly self: Peer;
-  /** True while mail for an actor here waits for room. */
-  readonly isAwaited: (own: IdWords) => boolean;
+  /** How many messages for an actor here wait for room. */
+  readonly awaited: (own: IdWords) => number;
 }
 
 interface Shard {
@@ -218,12 +219,12 @@ export class ShardHolder {
   /** See SHARD-3. */
   async #giveUp(type: HostedType, shard: Shard): Promise<void> {
     const { peers } = this.#parts;
-    const { senders, actors } = shard;
+    const { senders } = shard;
     shard.state = 'closing';
     for (const peer of peers()) senders.add(peer);
     this.#tell(FrameKind.close, type, shard, peers());
     await this.#until(ANSWER_MS, () => senders.size === 0);
-    await this.#until(REST_MS, () => [...actors.values()].every((own) => this.#hasRest(own)));
+    await this.#untilRest(shard);
     this.#signal(shard, Signal.shutdown);
     await this.#until(REST_MS, () => this.#haveEnded(shard));
     await this.#end(type, shard);
@@ -246,15 +247,27 @@ export class ShardHolder {
     for (const { low, high } of actors.values()) notices.signal(low, high, bits);
   }
 
-  /** True if an actor has no mail and is in no turn, or has ended. */
-  #hasRest(own: IdWords): boolean {
-    const { thread, isAwaited } = this.#parts;
-    const { words } = thread;
-    const block = thread.blockOf(own.low);
-    // In this order: a worker marks an actor as scheduled before it gives credits of its mail back.
-    const waiting = waitingFor(thread, indexOfId(own.low));
-    const hasRest = waiting <= 0 && words[block + scheduled] === 0 && !isAwaited(own);
-    return hasRest || !thread.isAlive(own.low, own.high);
+  /** Waits while the backlog falls. It is finite, and so is the wait. */
+  async #untilRest(shard: Shard): Promise<void> {
+    for (let before = this.#backlog(shard); before > 0;) {
+      const most = before;
+      await this.#until(REST_MS, () => this.#backlog(shard) < most);
+      before = this.#backlog(shard);
+      if (before >= most) return;
+    }
+  }
+
+  /** The messages that wait for a shard's actors, and the actors that are in a turn. */
+  #backlog({ actors }: Shard): number {
+    const { thread, awaited } = this.#parts;
+    let count = 0;
+    for (const own of actors.values()) {
+      // In this order: a worker marks an actor as scheduled before it gives credits back.
+      const waiting = Math.max(0, waitingFor(thread, indexOfId(own.low)));
+      const busy = thread.words[thread.blockOf(own.low) + scheduled];
+      if (thread.isAlive(own.low, own.high)) count += waiting + busy + awaited(own);
+    }
+    return count;
   }
 
   #haveEnded({ actors }: Shard): boolean {

@@ -166,6 +166,22 @@ test('SHARD-3: an actor handles the mail that it has before it is shut down', as
   expect(buried.get(key)).toBe(9);
 });
 
+test('SHARD-3: an actor whose mail becomes less is waited for', async () => {
+  const [nodes, accounts] = await pair();
+  const [key = ''] = await keysOn(nodes, accounts, 2);
+  const account = accounts.of(key);
+  for (let n = 0; n < 4; n++) account.tell.wait();
+  account.tell.add({ amount: 2 });
+  await pass(nodes);
+  nodes.system('b').leave();
+  for (let n = 0; n < 4; n++) {
+    await pass(nodes).then(() => nodes.system('a').time.run(3_000));
+    goOn();
+  }
+  await pass(nodes);
+  expect(buried.get(key)).toBe(2);
+});
+
 test('SHARD-3: an actor that does not come to rest is not waited for', async () => {
   const [nodes, accounts] = await pair();
   const [key = ''] = await keysOn(nodes, accounts, 2);

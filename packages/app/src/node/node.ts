@@ -6,8 +6,8 @@ import { placeOf } from './options.js';
 import { place } from './place.js';
 
 /**
- * An actor system that is a node of a cluster; resolves when it is a member. `stop` ends it without
- * a word to the others, who take that for a silence; `leave` tells them.
+ * An actor system that is a node of a cluster; resolves when it is a member. `stop` ends its
+ * actors and stays a member, which the others find silent; `leave` is for good.
  * @param components parts of one's own; `cluster` replaces all that the options say of one
  * @throws AppError APP_OPTION_INVALID; ActorsError as `createActorSystem` does, with what refused
  *   the node as its text

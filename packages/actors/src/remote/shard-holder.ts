@@ -247,13 +247,13 @@ export class ShardHolder {
     for (const { low, high } of actors.values()) notices.signal(low, high, bits);
   }
 
-  /** Waits while the backlog falls. It is finite, and so is the wait. */
+  /** Waits while the backlog falls below its least so far, which it can only so often. */
   async #untilRest(shard: Shard): Promise<void> {
-    for (let before = this.#backlog(shard); before > 0;) {
-      const most = before;
-      await this.#until(REST_MS, () => this.#backlog(shard) < most);
-      before = this.#backlog(shard);
-      if (before >= most) return;
+    const { clock, timers } = this.#parts.thread;
+    for (let [least, endMs] = [Infinity, 0]; ; await timers.sleep(LOOK_MS)) {
+      const backlog = this.#backlog(shard);
+      if (backlog < least) [least, endMs] = [backlog, clock.monotonicMs() + REST_MS];
+      if (backlog === 0 || clock.monotonicMs() >= endMs) return;
     }
   }
 

@@ -90,19 +90,21 @@ static_assert(offsetof(ActorRelations, kept) == 12);
 
 struct BehaviourEntry {
   std::int32_t published;
+  std::int32_t next;
   std::uint32_t urlBytes;
   std::uint32_t nameBytes;
   std::uint32_t returns;
   std::uint32_t shapeBytes;
-  std::uint8_t text[1004];
+  std::uint8_t text[1000];
 };
 static_assert(sizeof(BehaviourEntry) == 1024);
 static_assert(offsetof(BehaviourEntry, published) == 0);
-static_assert(offsetof(BehaviourEntry, urlBytes) == 4);
-static_assert(offsetof(BehaviourEntry, nameBytes) == 8);
-static_assert(offsetof(BehaviourEntry, returns) == 12);
-static_assert(offsetof(BehaviourEntry, shapeBytes) == 16);
-static_assert(offsetof(BehaviourEntry, text) == 20);
+static_assert(offsetof(BehaviourEntry, next) == 4);
+static_assert(offsetof(BehaviourEntry, urlBytes) == 8);
+static_assert(offsetof(BehaviourEntry, nameBytes) == 12);
+static_assert(offsetof(BehaviourEntry, returns) == 16);
+static_assert(offsetof(BehaviourEntry, shapeBytes) == 20);
+static_assert(offsetof(BehaviourEntry, text) == 24);
 
 struct GpuRefPayload {
   std::uint32_t deviceLow;
@@ -257,7 +259,8 @@ struct SystemBlock {
   std::int32_t nameWaits;
   std::int32_t node;
   std::int32_t fenceMs;
-  std::uint8_t reserved[88];
+  std::int32_t firstBehaviour;
+  std::uint8_t reserved[84];
 };
 static_assert(sizeof(SystemBlock) == 128);
 static_assert(offsetof(SystemBlock, actorsUsed) == 0);
@@ -270,7 +273,8 @@ static_assert(offsetof(SystemBlock, namesRegistered) == 24);
 static_assert(offsetof(SystemBlock, nameWaits) == 28);
 static_assert(offsetof(SystemBlock, node) == 32);
 static_assert(offsetof(SystemBlock, fenceMs) == 36);
-static_assert(offsetof(SystemBlock, reserved) == 40);
+static_assert(offsetof(SystemBlock, firstBehaviour) == 40);
+static_assert(offsetof(SystemBlock, reserved) == 44);
 
 struct ThreadBlock {
   std::int32_t sleeping;

@@ -164,7 +164,7 @@ describe('layers', () => {
     ['one row for all labels', () => sequential(table, linear(8, 5)),
       'the data have 4 classes: its last layer must give (6, 4)'],
     ['a residual sum of another width', () => sequential(table, residual(linear(8, 4))),
-      'layer residual-1: map: (1, 6, 8) and (1, 6, 4) do not fit each other'],
+      'layer residual-1: add: (1, 6, 4) is added to (1, 6, 8)'],
     ['a table of another model',
       () => sequential(embedding({ count: 4, size: 8 }), unembedding(table)),
       'layer unembedding-1 shares table of a layer that is not before it in the model'],

@@ -118,7 +118,7 @@ const MISTAKES_WITH_OBSERVERS: readonly Mutation[] = [
   {
     name: 'believes other members about the leader',
     file: 'raft-node.ts',
-    right: 'if (isNews && !this.#isMember)',
+    right: 'if (isNews && !this.#isMember())',
     wrong: 'if (isNews)',
   },
 ];

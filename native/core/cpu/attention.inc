@@ -189,11 +189,15 @@ void attentionGradient(const AttentionGradientTask& task) {
         });
       }
       prefetchTokens(head, task.qkv, 3, first, kRows);
+      const bool isShared = shape.mask != nullptr;
+      float unused[kRows];
+      if (isShared) shareRows(count, padded, whole, shares, unused);
       const auto logs = spreadRows(logSum + first, count);
       const auto mean = spreadRows(means, count);
       const auto factor = spreadAs(mean, shape.factor);
       for (int64_t at = 0; at < whole; at += kW) {
-        const auto share = expOf(sub(loadRows(shares + at, padded, count), logs));
+        const auto score = loadRows(shares + at, padded, count);
+        const auto share = isShared ? score : expOf(sub(score, logs));
         const auto change = sub(loadRows(changes + at, padded, count), mean);
         storeRows(shares + at, padded, share);
         storeRows(changes + at, padded, mul(mul(share, change), factor));

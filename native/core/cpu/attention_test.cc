@@ -57,27 +57,38 @@ int64_t seenBy(const AttentionShape& shape, int64_t i) {
   return shape.causal ? i + 1 : shape.tokens;
 }
 
+struct Shared {
+  std::vector<float> shares;
+  float logSum;
+};
+
+Shared softmax(const Place& place, const std::vector<float>& qkv, int64_t i) {
+  std::vector<float> e;
+  float max = -INFINITY;
+  for (int64_t j = 0; j < seenBy(place.shape, i); j++) {
+    e.push_back(score(place, qkv, i, j));
+    if (e.back() > max) max = e.back();
+  }
+  if (max == -INFINITY) max = 0;
+  for (float& x : e) x = scalarExp(x - max);
+  const float total = laneSum(e);
+  const float sum = total == 0 ? 1 : total;
+  for (float& x : e) x /= sum;
+  return {e, max + scalarLog(sum)};
+}
+
 Attended attend(const AttentionShape& shape, const std::vector<float>& qkv) {
   const auto rows = static_cast<size_t>(shape.batch * shape.heads * shape.tokens);
   Attended found{std::vector<float>(rows * static_cast<size_t>(shape.size)),
                  std::vector<float>(rows)};
   eachPlace(shape, [&](const Place& place) {
     for (int64_t i = 0; i < shape.tokens; i++) {
-      std::vector<float> e;
-      float max = -INFINITY;
-      for (int64_t j = 0; j < seenBy(shape, i); j++) {
-        e.push_back(score(place, qkv, i, j));
-        if (e.back() > max) max = e.back();
-      }
-      if (max == -INFINITY) max = 0;
-      for (float& x : e) x = scalarExp(x - max);
-      const float total = laneSum(e);
-      const float sum = total == 0 ? 1 : total;
-      found.logSum[place.sum(i)] = max + scalarLog(sum);
+      const auto [shares, logSum] = softmax(place, qkv, i);
+      found.logSum[place.sum(i)] = logSum;
       for (int64_t d = 0; d < shape.size; d++) {
         float chain = 0;
         for (int64_t j = 0; j < seenBy(shape, i); j++) {
-          chain = std::fma(e[static_cast<size_t>(j)] / sum, qkv[place.qkv(2, j, d)], chain);
+          chain = std::fma(shares[static_cast<size_t>(j)], qkv[place.qkv(2, j, d)], chain);
         }
         found.out[place.out(i, d)] = chain;
       }
@@ -96,8 +107,12 @@ std::vector<float> attendGradient(const AttentionShape& shape, const std::vector
         products.push_back(gradient[place.out(i, d)] * attended.out[place.out(i, d)]);
       }
       const float mean = laneSum(products);
+      const std::vector<float> shares = softmax(place, qkv, i).shares;
       for (int64_t j = 0; j < seenBy(shape, i); j++) {
-        const float share = scalarExp(score(place, qkv, i, j) - attended.logSum[place.sum(i)]);
+        const float share =
+            shape.mask != nullptr
+                ? shares[static_cast<size_t>(j)]
+                : scalarExp(score(place, qkv, i, j) - attended.logSum[place.sum(i)]);
         float change = 0;
         for (int64_t d = 0; d < shape.size; d++) {
           change = std::fma(gradient[place.out(i, d)], qkv[place.qkv(2, j, d)], change);

@@ -53,8 +53,6 @@ export interface AttentionOptions {
   /**
    * Of scores (batch, heads, tokens, tokens), to which it is broadcast: bool, true where a query
    * sees a key, or f32 numbers that are added. It has no gradient. A query that sees no key has 0.
-   * Hide keys by false or −∞: where all that a query sees have a number like −10⁹, the gradient is
-   * too large, for the logarithm of their sum is lost beside it in f32.
    * @default undefined
    */
   readonly mask?: Tensor | undefined;

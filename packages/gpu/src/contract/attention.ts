@@ -40,6 +40,8 @@ export type AttentionOp =
    * t_ij = (p_ij · (g_i · v_j − Σ g_i·o_i)) · factor. out(B,T,3C) has for query i the chain of
    * t_ij · k_j over the keys that it sees, for key j that of t_ij · q_i and for value j that of
    * p_ij · g_i over the queries that see it, each in ascending order.
+   * With a mask, p_ij = e_j / z as there, and `logSum` is not read: beside a mask like −10⁹ on all
+   * keys of a query, f32 has no place for log z.
    */
   | ({
       readonly kind: 'attentionGradient';

@@ -117,6 +117,20 @@ function scoresOf(
   };
 }
 
+/** Softmax of the first scores in place; returns m + log z. */
+function share(scores: Float32Array, keys: number): number {
+  let largest = -Infinity;
+  for (let j = 0; j < keys; j += 1) {
+    if ((scores[j] as number) > largest) largest = scores[j] as number;
+  }
+  if (largest === -Infinity) largest = 0;
+  for (let j = 0; j < keys; j += 1) scores[j] = expF32(f((scores[j] as number) - largest));
+  const total = laneSum(keys, (j) => scores[j] as number);
+  const sum = total === 0 ? 1 : total;
+  for (let j = 0; j < keys; j += 1) scores[j] = (scores[j] as number) / sum;
+  return largest + logF32(sum);
+}
+
 export function attend(
   { qkv, mask }: AttentionInputs,
   out: Float32Array,
@@ -130,21 +144,13 @@ export function attend(
     for (let i = 0; i < head.tokens; i += 1) {
       const keys = size.causal ? i + 1 : head.tokens;
       score(head, i, scores, keys);
-      let largest = -Infinity;
-      for (let j = 0; j < keys; j += 1) {
-        if ((scores[j] as number) > largest) largest = scores[j] as number;
-      }
-      if (largest === -Infinity) largest = 0;
-      for (let j = 0; j < keys; j += 1) scores[j] = expF32(f((scores[j] as number) - largest));
-      const total = laneSum(keys, (j) => scores[j] as number);
-      const sum = total === 0 ? 1 : total;
+      logSum[head.sums + i] = share(scores, keys);
       const to = head.out + i * wide;
       out.fill(0, to, to + count);
       for (let j = 0; j < keys; j += 1) {
         const value = head.query + j * 3 * wide + 2 * wide;
-        extend(out, to, f((scores[j] as number) / sum), qkv, value, count);
+        extend(out, to, scores[j] as number, qkv, value, count);
       }
-      logSum[head.sums + i] = largest + logF32(sum);
     }
   });
 }
@@ -168,11 +174,13 @@ export function attendGradient(rows: AttendedRows, out: Float32Array, size: Atte
       const own = head.out + i * wide;
       const keys = size.causal ? i + 1 : head.tokens;
       score(head, i, scores, keys);
+      if (mask !== undefined) share(scores, keys);
       const mean = laneSum(count, (d) =>
         f((gradient[own + d] as number) * (output[own + d] as number)));
       for (let j = 0; j < keys; j += 1) {
         const key = head.query + j * 3 * wide + wide;
-        const p = expF32(f((scores[j] as number) - (logSum[head.sums + i] as number)));
+        const s = scores[j] as number;
+        const p = mask === undefined ? expF32(f(s - (logSum[head.sums + i] as number))) : s;
         const change = f(dot(gradient, own, qkv, key + wide, count) - mean);
         const t = f(f(p * change) * head.factor);
         extend(out, query, t, qkv, key, count);

@@ -28,7 +28,7 @@ function score({ factor }: AttentionOp, product: Term, mask: Term | undefined): 
 }
 
 /** The shares and the logarithm of the sum; of a query all of whose scores are −∞, 0 and 0. */
-function softmax(s: Term): readonly Term[] {
+function softmax(s: Term): readonly [Term, Term] {
   const largest = rowMax(s);
   const m = pick(-LARGEST_F32, largest, 0, largest);
   const e = exp(subtract(s, m));
@@ -66,15 +66,13 @@ function backward(
   const means = heads.dots(gradient, op.output);
   const [products, changes, ps, ts] =
     [heads.scores(), heads.scores(), heads.scores(), heads.scores()];
-  const slopes = (s: Term, change: Term, sum: Term, mean: Term): readonly Term[] => {
-    const p = exp(subtract(s, sum));
-    return [p, multiply(multiply(p, subtract(change, mean)), op.factor)];
-  };
+  const slopes = (p: Term, change: Term, mean: Term): readonly Term[] =>
+    [p, multiply(multiply(p, subtract(change, mean)), op.factor)];
   const of = op.mask === undefined
-    ? expression((product, change, sum, mean) =>
-        slopes(score(op, product, undefined), change, sum, mean))
-    : expression((product, change, sum, mean, mask) =>
-        slopes(score(op, product, mask), change, sum, mean));
+    ? expression((product, change, mean, sum) =>
+        slopes(exp(subtract(score(op, product, undefined), sum)), change, mean))
+    : expression((product, change, mean, mask) =>
+        slopes(softmax(score(op, product, mask))[0], change, mean));
   return (part) => {
     const [queries, keys, values] = (['queries', 'keys', 'values'] as const).map((three) =>
       (whose: 'all' | 'queries', value = qkv) => heads.numbers({ value, three }, part, whose)) as
@@ -86,7 +84,8 @@ function backward(
     heads.multiply(part, [g, turned(1, part), changed], 'keysAcross');
     heads.map(part, of, [
       heads.scoreInput(part, products), heads.scoreInput(part, changes),
-      heads.queryInput(part, logSum), heads.queryInput(part, means), ...heads.maskInputs(part),
+      heads.queryInput(part, means),
+      ...(op.mask === undefined ? [heads.queryInput(part, logSum)] : heads.maskInputs(part)),
     ], [{ value: ps, isOfRow: false }, { value: ts, isOfRow: false }]);
     heads.multiply(part, [t, keys('all'), queries('queries', op.out)], 'keysInSteps');
     heads.multiply(part, [t, queries('queries'), keys('all', op.out)], 'queriesInSteps');

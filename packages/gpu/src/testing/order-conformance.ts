@@ -53,6 +53,30 @@ const batchSplit: Case = {
   },
 };
 
+const largeMask: Case = {
+  name: 'attention: a mask of −10⁹ on all keys leaves each its equal share of the gradient',
+  run: ({ backend }) => {
+    const [tokens, size] = [4, 4];
+    const narrow = [1, tokens, size];
+    const fields = { qkv: 0, mask: 1, logSum: 4, heads: 1, causal: false, factor: 1 } as const;
+    const program: Program = {
+      values: [
+        f32('input', 1, tokens, 3 * size), f32('input'), f32('input', ...narrow),
+        f32('temporary', ...narrow), f32('temporary', 1, 1, tokens),
+        f32('output', 1, tokens, 3 * size),
+      ],
+      ops: [
+        { kind: 'attention', out: 3, ...fields },
+        { kind: 'attentionGradient', gradient: 2, output: 3, out: 5, ...fields },
+      ],
+    };
+    const ones = Array<number>(tokens * size).fill(1);
+    const given = inputs(reals(9, 3 * tokens * size), [-1e9], ones);
+    const gradient = Array.from<number>(outputOf(runOnce(backend, program, given), 5));
+    compare('by the values', gradient.filter((_, i) => i % (3 * size) >= 2 * size), ones, 1e-6);
+  },
+};
+
 const shardSplit: Case = {
   name: 'NUMERICS-N3: a shard of a gradient has the same bits whatever its neighbours are',
   run: ({ backend }) => {
@@ -266,6 +290,7 @@ const argmaxSpecials: Case = {
 
 export const orderConformance: readonly Case[] = Object.freeze([
   batchSplit,
+  largeMask,
   shardSplit,
   laneOrder,
   notFiniteProduct,

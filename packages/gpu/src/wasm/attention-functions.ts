@@ -1,3 +1,4 @@
+import { acrossLanes, treeSum } from './across-lanes.js';
 import { Block } from './block.js';
 import { exp, log } from './elementary.js';
 import type { Local } from './frame.js';
@@ -67,33 +68,8 @@ export function attentionFunction(head: HeadSize): WasmFunction {
   emitter.place(block, query.get, scratch.get);
   emitter.turn(block, keys.get, turned.keys.get);
   const row = new Block(frame);
-  const largest = row.variable(lanes.constant(-Infinity));
   emitter.readMask(row, mask);
-  emitter.eachBlock(row, (each) => {
-    emitter.scored(each, query.get).forEach((score, vector) => {
-      const masked = each.let(emitter.masked(score, vector));
-      each.add(lanes.store(scores.get, masked, vector * VECTOR_BYTES));
-      each.add(largest.set(larger(masked, largest.get)));
-    });
-  });
-  const most = replaced(row, acrossLanes(row, largest.get, larger), -Infinity, 0);
-  const sums = COUNTS.map(() => row.variable(lanes.constant(0)));
-  emitter.eachBlock(row, (each) => {
-    sums.forEach((sum, vector) => {
-      const at = vector * VECTOR_BYTES;
-      const less = each.let(lanes.subtract(lanes.load(scores.get, at), most));
-      const share = each.let(exp(each, less));
-      each.add(lanes.store(scores.get, share, at));
-      each.add(sum.set(lanes.add(sum.get, share)));
-    });
-  });
-  const total = replaced(row, treeSum(row, sums.map(({ get }) => get)), 0, 1);
-  emitter.eachBlock(row, (each) => {
-    sums.forEach((_, vector) => {
-      const at = vector * VECTOR_BYTES;
-      each.add(lanes.store(scores.get, lanes.divide(lanes.load(scores.get, at), total), at));
-    });
-  });
+  const { most, total } = softmax(emitter, row, query.get);
   row.add(lanes.storeFirst(logSum.get, lanes.add(most, log(row, total))));
   emitter.chains(row, scores, values, out.get);
   row.add(advance(query, rows.query));
@@ -127,10 +103,13 @@ export function attentionGradientFunction(head: HeadSize): WasmFunction {
   const mean = emitter.meanOf(row, gradient.get, output.get);
   const logTotal = row.let(lanes.loadSplat(logSum.get));
   emitter.readMask(row, mask);
+  if (head.mask !== undefined) softmax(emitter, row, query.get);
   emitter.eachBlock(row, (each) => {
     const factor = lanes.constant(head.factor);
-    const shares = emitter.scored(each, query.get).map((score) =>
-      each.let(exp(each, each.let(lanes.subtract(score, logTotal)))));
+    const shares = head.mask === undefined
+      ? emitter.scored(each, query.get).map((score) =>
+          each.let(exp(each, each.let(lanes.subtract(score, logTotal)))))
+      : COUNTS.map((vector) => each.let(lanes.load(scores.get, vector * VECTOR_BYTES)));
     const back = emitter.dots(each, gradient.get, turned.values.get);
     shares.forEach((share, vector) => {
       const at = vector * VECTOR_BYTES;
@@ -148,6 +127,38 @@ export function attentionGradientFunction(head: HeadSize): WasmFunction {
   row.add(advance(logSum, FLOAT_BYTES));
   emitter.eachQuery(block, row.code);
   return { name: 'attendGradient', params: 7, locals: frame.types, body: block.code };
+}
+
+/** Leaves the shares of a query in `scores`; returns m and z of the contract. */
+function softmax(emitter: AttentionEmitter, row: Block, query: Code): { most: Code; total: Code } {
+  const { scores } = emitter;
+  const largest = row.variable(lanes.constant(-Infinity));
+  emitter.eachBlock(row, (each) => {
+    emitter.scored(each, query).forEach((score, vector) => {
+      const masked = each.let(emitter.masked(score, vector));
+      each.add(lanes.store(scores.get, masked, vector * VECTOR_BYTES));
+      each.add(largest.set(larger(masked, largest.get)));
+    });
+  });
+  const most = replaced(row, acrossLanes(row, largest.get, larger), -Infinity, 0);
+  const sums = COUNTS.map(() => row.variable(lanes.constant(0)));
+  emitter.eachBlock(row, (each) => {
+    sums.forEach((sum, vector) => {
+      const at = vector * VECTOR_BYTES;
+      const less = each.let(lanes.subtract(lanes.load(scores.get, at), most));
+      const share = each.let(exp(each, less));
+      each.add(lanes.store(scores.get, share, at));
+      each.add(sum.set(lanes.add(sum.get, share)));
+    });
+  });
+  const total = replaced(row, treeSum(row, sums.map(({ get }) => get)), 0, 1);
+  emitter.eachBlock(row, (each) => {
+    sums.forEach((_, vector) => {
+      const at = vector * VECTOR_BYTES;
+      each.add(lanes.store(scores.get, lanes.divide(lanes.load(scores.get, at), total), at));
+    });
+  });
+  return { most, total };
 }
 
 class AttentionEmitter {
@@ -380,17 +391,4 @@ const larger: Binary = (x, y) => lanes.choose(lanes.above(x, y), x, y);
 /** x, or `by` in lanes that are `what`. */
 function replaced(block: Block, x: Code, what: number, by: number): Code {
   return block.let(lanes.choose(lanes.equal(x, lanes.constant(what)), lanes.constant(by), x));
-}
-
-/** `join` over all lanes, in every lane. */
-function acrossLanes(block: Block, x: Code, join: Binary): Code {
-  const two = block.let(join(x, block.let(lanes.arrange(x, [2, 3, 0, 1]))));
-  return block.let(join(two, block.let(lanes.arrange(two, [1, 0, 3, 2]))));
-}
-
-/** The tree of NUMERICS-N2 over 16 lanes, in every lane. */
-function treeSum(block: Block, [a = [], b = [], c = [], d = []]: readonly Code[]): Code {
-  const four = block.let(lanes.add(lanes.add(a, c), lanes.add(b, d)));
-  const one = acrossLanes(block, four, lanes.add);
-  return block.let(lanes.arrange(one, [0, 0, 0, 0]));
 }

@@ -1,4 +1,5 @@
 import type { RowFunction } from '../contract.js';
+import { treeSum } from './across-lanes.js';
 import type { Block } from './block.js';
 import { larger } from './element-step.js';
 import type { Local } from './frame.js';
@@ -41,13 +42,7 @@ function sum(begin: Block): RowAccumulator {
       const own = lanes.choose(lanes.mask(single), x, lanes.constant(0));
       block.add(a.set(lanes.add(a.get, own)));
     },
-    end: (block) => {
-      const eight = [lanes.add(a.get, c.get), lanes.add(b.get, d.get)] as const;
-      const four = block.let(lanes.add(...eight));
-      const two = block.let(lanes.add(four, lanes.arrange(four, [2, 3, 0, 1])));
-      const one = block.let(lanes.add(two, lanes.arrange(two, [1, 0, 3, 2])));
-      return block.let(lanes.arrange(one, [0, 0, 0, 0]));
-    },
+    end: (block) => treeSum(block, [a.get, b.get, c.get, d.get]),
   };
 }
 

@@ -124,6 +124,14 @@ function scorer(program: Program, op: AttentionOp, read: Read, heads: Heads) {
     });
 }
 
+function sharesOf(scores: readonly number[]): { shares: number[]; logTotal: number } {
+  const seesNothing = scores.every((score) => score === -Infinity);
+  const largest = seesNothing ? 0 : Math.max(...scores);
+  const exps = scores.map((score) => Math.exp(score - largest));
+  const total = seesNothing ? 1 : sum(exps);
+  return { shares: exps.map((e) => e / total), logTotal: largest + Math.log(total) };
+}
+
 export function attention(
   program: Program,
   op: Op & { kind: 'attention' },
@@ -137,15 +145,11 @@ export function attention(
   for (const sample of indices(heads.batch)) {
     for (const h of indices(op.heads)) {
       for (const i of indices(heads.tokens)) {
-        const scores = scoresOf([sample, h, i]);
-        const seesNothing = scores.every((score) => score === -Infinity);
-        const largest = seesNothing ? 0 : Math.max(...scores);
-        const exps = scores.map((score) => Math.exp(score - largest));
-        const total = seesNothing ? 1 : sum(exps);
-        logSum[(sample * op.heads + h) * heads.tokens + i] = largest + Math.log(total);
+        const { shares, logTotal } = sharesOf(scoresOf([sample, h, i]));
+        logSum[(sample * op.heads + h) * heads.tokens + i] = logTotal;
         for (const d of indices(heads.size)) {
-          out[heads.outAt(sample, i, h, d)] = sum(exps.map((e, j) =>
-            (e / total) * at(qkv, heads.qkvAt(2, sample, j, h, d))));
+          out[heads.outAt(sample, i, h, d)] = sum(shares.map((p, j) =>
+            p * at(qkv, heads.qkvAt(2, sample, j, h, d))));
         }
       }
     }
@@ -170,8 +174,12 @@ export function attentionGradient(
         const g = (d: number): number => at(gradient, heads.outAt(sample, i, h, d));
         const shift = sum(indices(heads.size).map((d) =>
           g(d) * at(output, heads.outAt(sample, i, h, d))));
-        scoresOf([sample, h, i]).forEach((score, j) => {
-          const p = Math.exp(score - at(logSum, (sample * op.heads + h) * heads.tokens + i));
+        const scores = scoresOf([sample, h, i]);
+        const logTotal = at(logSum, (sample * op.heads + h) * heads.tokens + i);
+        const shares = op.mask === undefined
+          ? scores.map((score) => Math.exp(score - logTotal))
+          : sharesOf(scores).shares;
+        shares.forEach((p, j) => {
           const value = sum(indices(heads.size).map((d) =>
             g(d) * at(qkv, heads.qkvAt(2, sample, j, h, d))));
           const t = p * (value - shift) * op.factor;

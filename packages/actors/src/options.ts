@@ -83,15 +83,7 @@ export function resolveActorSystemOptions(
       throw new ActorsError('ACTORS_OPTION_INVALID', `an actor system has no option ${name}`);
     }
   }
-  for (const [name, [min, max]] of Object.entries(RANGES)) {
-    const setting = (resolved as Readonly<Record<string, unknown>>)[name];
-    if (!Number.isInteger(setting) || (setting as number) < min || (setting as number) > max) {
-      throw new ActorsError(
-        'ACTORS_OPTION_INVALID',
-        `${name} is ${String(setting)}; it must be an integer from ${min} to ${max}`,
-      );
-    }
-  }
+  for (const [name, setting] of Object.entries(resolved)) checkRange(name, setting);
   if (!CHECKS.includes(resolved.checks)) {
     throw new ActorsError(
       'ACTORS_OPTION_INVALID',
@@ -121,6 +113,21 @@ export function resolveActorSystemOptions(
     );
   }
   return Object.freeze(resolved);
+}
+
+/**
+ * Of an option that is an integer. @param least in the place of its own minimum
+ * @throws ActorsError ACTORS_OPTION_INVALID
+ */
+export function checkRange(name: string, setting: unknown, least?: number): void {
+  const range = RANGES[name];
+  if (range === undefined) return;
+  const [min, max] = [least ?? range[0], range[1]];
+  if (Number.isInteger(setting) && (setting as number) >= min && (setting as number) <= max) return;
+  throw new ActorsError(
+    'ACTORS_OPTION_INVALID',
+    `${name} is ${String(setting)}; it must be an integer from ${min} to ${max}`,
+  );
 }
 
 const isCpu = (cpu: unknown): boolean => Number.isInteger(cpu) && (cpu as number) >= 0;

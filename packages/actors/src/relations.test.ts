@@ -628,3 +628,43 @@ describe('ACTORS-O5 and bounds', () => {
     expect(used()).toBe(0);
   });
 });
+
+describe('a handler that awaits', () => {
+  test('LIVES-4: cannot unlink what a later incarnation has linked', async () => {
+    const [one, other] = [supervised(Watcher), plain()];
+    await system.settle();
+    let old: Own | undefined;
+    await run(one, (self) => void (old = self));
+    await exit(one);
+    await signal(one, Signal.start);
+    await run(one, (self) => self.link(other));
+    expect(old?.unlink(other)).toBe(false);
+    told();
+    await exit(other);
+    expect(told()).toEqual([`exited ${other.id.index} killed 1`]);
+  });
+
+  test('NEWS-1: holds no record for the news of a monitor that it has ended', async () => {
+    const one = watcher();
+    let rounds = 0;
+    await run(one, async (self) => {
+      for (; rounds < 3 * system.memory.sizes.relations; rounds += 1) {
+        const other = plain();
+        const monitor = self.monitor(other);
+        self.exit(other, 'killed');
+        await system.time.timers.sleep(1);
+        self.demonitor(monitor);
+      }
+    });
+    for (let ms = 0; ms < 200; ms += 1) await system.time.run(1).then(system.settle);
+    expect(rounds).toBe(3 * system.memory.sizes.relations);
+  });
+});
+
+test('settle follows an exit along any number of links', async () => {
+  const chain = Array.from({ length: 40 }, (_, at) => plain(at % 2));
+  for (const [at, next] of chain.slice(1).entries())
+    await run(chain[at], (self) => self.link(system.on(at % 2, next)));
+  await exit(chain[0]);
+  expect(system.exits).toHaveLength(40);
+});

@@ -208,6 +208,11 @@ export class Relations {
     return (this.records.stateOf(node >> 1) & Flag.isLink) !== 0;
   }
 
+  /** True if its news are of no use any more. */
+  isEnded(node: number): boolean {
+    return (this.records.stateOf(node >> 1) & Flag.alive) === 0;
+  }
+
   /** Owner only: puts news back for another time, in their order. */
   keepNews(index: number, node: number): void {
     this.records.news.push(this.records.head(index) + news, node);

@@ -37,7 +37,7 @@ import { idInCluster } from './remote/id.js';
 import type { RefHome } from './ref-object.js';
 import { Relations } from './relations.js';
 import { createThreadScratch } from './scratch.js';
-import { compileSpawn } from './spawn.js';
+import { compileSpawn, nextId } from './spawn.js';
 import type { ThreadParts } from './thread-parts.js';
 import { ActorTimers } from './timers.js';
 import { notImported, UnknownBehaviours } from './unknown-behaviours.js';
@@ -120,7 +120,7 @@ export class ActorThread implements ProgramScope, RefHome {
     this.doubles = region.doubles;
     this.bytes = region.bytes;
     this.system = region.buffer;
-    this.mail = new Mailboxes(memory, index, (low) => this.describe(low), runQueue);
+    this.mail = new Mailboxes(memory, index, (low) => this.describeId(low), runQueue);
     this.heap = new ThreadHeap(memory, index);
     this.letters = new DeadLetters(this.words, memory, index, clock);
     const lastTicket = this.words[this.mail.threadBlock + LAST_TICKET];
@@ -202,7 +202,7 @@ export class ActorThread implements ProgramScope, RefHome {
   takeBack(low: number, slot: number): ActorsError {
     this.dropPayload(slot);
     this.mail.release(slot);
-    return hasEnded(this.describe(low));
+    return hasEnded(this.describeId(low));
   }
 
   payloadWord(slot: number): number {
@@ -350,6 +350,14 @@ export class ActorThread implements ProgramScope, RefHome {
   get stopping(): boolean {
     const { system } = this.memory.region.plan.sections;
     return Atomics.load(this.words, system.word + SystemBlock.word.stopping) !== 0;
+  }
+
+  /** As `describe`, unless the block has had another actor since. */
+  private describeId(low: number): string {
+    const [block, index] = [this.blockOf(low), indexOfId(low)];
+    const isFree = this.words[block + ActorBlock.word.phase] === Phase.free;
+    const isLast = this.words[block + ID_LOW] === (isFree ? nextId(index, low, 0).low : low);
+    return isLast ? this.describe(low) : `an earlier actor #${index}`;
   }
 
   private mustImport(behaviour: number): boolean {

@@ -5,6 +5,9 @@
  * COMMANDS-1: the commands on a supervisor of listed children are done one after the other, and
  *   none while its group is started or restarted. Those on a simpleOneForOne supervisor are done at
  *   once.
+ * COMMANDS-2: OTP ends a command before it looks at an exit. Here exits do not wait, with the same
+ *   outcome: a new child that fails in a group's restart fails its command alone, and whether the
+ *   last significant child has ended is decided when the commands on the others are done.
  */
 import { ActorsError } from '../errors.js';
 import type {
@@ -31,6 +34,7 @@ export interface Commanded extends Parent {
   /** As `Node.release`. */
   forget(child: Node): readonly IdWords[];
   terminate(child: Node): Promise<void>;
+  reconsider(): void;
 }
 
 /** See the file's header. */
@@ -40,6 +44,10 @@ export class ChildCommands {
   #last: Promise<unknown> = Promise.resolve();
   /** Names the children of a simpleOneForOne supervisor. */
   #serial = 0;
+  /** Children that a command starts or stops. */
+  readonly #concerned = new Set<Node>();
+  /** Children that have never run, and why their start with their group has failed. */
+  readonly #newcomers = new Map<Node, string | undefined>();
 
   constructor(supervisor: Commanded, actors: Pick<SupervisedActors, 'nodeOf' | 'ended'>) {
     this.#supervisor = supervisor;
@@ -58,6 +66,18 @@ export class ChildCommands {
     const turn = this.#last.then(() => this.#ordered(command));
     this.#last = turn.catch(() => undefined);
     return turn;
+  }
+
+  /** True while a command starts or stops the child. */
+  concerns(child: Node): boolean {
+    return this.#concerned.has(child);
+  }
+
+  /** True if a start that has failed is the matter of a command (COMMANDS-2). */
+  takesFailure(child: Node, text: string): boolean {
+    if (!this.#newcomers.has(child)) return false;
+    this.#newcomers.set(child, text);
+    return true;
   }
 
   async #simple(command: SupervisorCommand): Promise<CommandResult> {
@@ -108,11 +128,14 @@ export class ChildCommands {
 
   async #startNew(plan: PlannedChild): Promise<CommandResult> {
     const child = this.#supervisor.add(plan);
+    this.#newcomers.set(child, undefined);
     try {
       return await this.#start(child);
     } catch (error) {
       if (child.state === 'down') await this.#forget(child);
       throw error;
+    } finally {
+      this.#newcomers.delete(child);
     }
   }
 
@@ -120,21 +143,33 @@ export class ChildCommands {
     const started = child.start();
     // It may have ended for good by the time that its start is heard of.
     const { id } = child;
-    const outcome = await started;
-    if (outcome.state === 'running') return [{ ...this.#report(child), ...id }];
-    // Its group was restarted meanwhile, and it with it.
-    if (outcome.state === 'stopped') await this.#supervisor.unsettled();
-    if (child.state === 'running') return [this.#report(child)];
-    throw new ActorsError('ACTORS_START_FAILED', outcome.text);
+    this.#concerned.add(child);
+    try {
+      const outcome = await started;
+      if (outcome.state === 'running') return [{ ...this.#report(child), ...id }];
+      // Its group was restarted meanwhile, and it with it.
+      if (outcome.state === 'stopped') await this.#supervisor.unsettled();
+      if (child.state === 'running') return [this.#report(child)];
+      throw new ActorsError('ACTORS_START_FAILED', this.#newcomers.get(child) ?? outcome.text);
+    } finally {
+      this.#doneWith(child);
+    }
   }
 
   async #terminate(given: string | IdWords): Promise<CommandResult> {
     const child = this.#find(given);
+    this.#concerned.add(child);
     await this.#supervisor.terminate(child);
+    this.#doneWith(child);
     const { restart } = child.plan;
     const gone = restart === 'temporary' || this.#supervisor.spec.strategy === 'simpleOneForOne';
     if (gone && child.state === 'down') await this.#forget(child);
     return [];
+  }
+
+  #doneWith(child: Node): void {
+    this.#concerned.delete(child);
+    this.#supervisor.reconsider();
   }
 
   /** SUPERVISION-6. */

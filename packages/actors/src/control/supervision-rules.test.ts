@@ -130,6 +130,24 @@ const strategies: readonly Rule[] = [
 
 const takeovers: readonly Rule[] = [
   {
+    rule: 'COMMANDS-2: a new child that fails in the restart of its group fails its call alone',
+    plan: { ...oneForAll, children: [actorChild('a')] },
+    steps: ['hold n', 'startChild n', 'release n & break n', 'clear', 'a crashed', 'which'],
+    log: [
+      'a crashed', 'shutdown n', 'n shutdown', 'restart a', 'restart n', 'release n',
+      'startChild n: ACTORS_START_FAILED', 'a running',
+    ],
+  },
+  {
+    rule: 'COMMANDS-2: one that has failed in the moment of a sibling is not started with it',
+    plan: { ...oneForAll, children: [actorChild('a')] },
+    steps: ['hold n', 'startChild n', 'clear', 'n crashed & a crashed', 'which'],
+    log: [
+      'n crashed', 'a crashed', 'release n', 'restart a', 'startChild n: ACTORS_START_FAILED',
+      'a running',
+    ],
+  },
+  {
     rule: 'SUPERVISION-5: an elder that dies while the younger start takes over',
     plan: { ...restForOne, children: abc },
     steps: ['hold c', 'b crashed', 'a crashed', 'release c', 'which'],
@@ -640,6 +658,18 @@ const automaticShutdown: readonly Rule[] = [
     log: ['1 normal', 'release 1', '2 running', '2 normal', 'release 2'],
   },
   {
+    rule: 'COMMANDS-2: one that ends while the last other is terminated was the last',
+    plan: { ...allSignificant, children: [actorChild('s', signal), actorChild('t', signal)] },
+    steps: ['deaf t', 'terminateChild t', 's normal', 'clear', 't shutdown', 'which'],
+    log: ['t shutdown', 'release t', 'terminateChild t: ok', 'which: ACTORS_SUPERVISOR_DOWN'],
+  },
+  ...['t crashed', 'start t'].map((step) => ({
+    rule: `COMMANDS-2: one that ends while another is added was the last, or not: ${step}`,
+    plan: { ...allSignificant, children: [actorChild('s', signal)] },
+    steps: ['hold t', 'startChild t significant', 's normal', step, 'clear', 'which'],
+    log: [step === 'start t' ? 's down, t running' : 'which: ACTORS_SUPERVISOR_DOWN'],
+  })),
+  {
     rule: 'startChild: no significant child without automatic shutdown',
     plan: { children: [] },
     steps: ['startChild x significant'],
@@ -692,9 +722,10 @@ function play(actors: FakeActors, tree: SupervisorNode, step: string): void {
   else if (verb === 'clear') log.length = 0;
   else if (verb === 'stop') void tree.stop().then(() => log.push('stopped'));
   else if (verb === 'which') {
-    void tree.commands.run({ kind: 'whichChildren' }).then((children) => {
-      log.push(children.map((child) => `${child.id} ${child.state}`).join(', '));
-    });
+    tree.commands.run({ kind: 'whichChildren' }).then(
+      (children) => log.push(children.map((child) => `${child.id} ${child.state}`).join(', ')),
+      ({ code }: { readonly code: string }) => log.push(`which: ${code}`),
+    );
   } else if (/Child|Instance/.test(verb)) {
     call(tree, words).then(
       ([started]) => log.push(`${step}: ${started?.id ?? 'ok'}`),

@@ -8,6 +8,7 @@ import type { PlannedChild, SupervisorPlan } from '../protocol.js';
 import type { IdWords } from '../spawn.js';
 import { ActorNode } from './actor-node.js';
 import { ChildCommands } from './child-commands.js';
+import { LoneRestarts } from './lone-restarts.js';
 import { callsForRestart, decideRestart, RecentTimes } from './restart-policy.js';
 import { NOBODY, notStarted } from './supervision.js';
 import type { Ending, Node, Parent, StartOutcome, SupervisedActors } from './supervision.js';
@@ -36,10 +37,7 @@ export class SupervisorNode implements Node, Parent {
   readonly #listed: readonly Node[];
   /** In start order. */
   readonly #children = new Map<string, Node>();
-  readonly #timers = new Map<Node, Timer>();
-  /** The last restart of each child that is restarted alone, until its outcome is dealt with. */
-  readonly #attempts = new Map<Node, number>();
-  #attempt = 0;
+  readonly #lone: LoneRestarts;
   readonly #onSettled: (() => void)[] = [];
   #id: IdWords = NOBODY;
   #state: 'down' | 'starting' | 'running' | 'stopping' = 'down';
@@ -72,6 +70,7 @@ export class SupervisorNode implements Node, Parent {
     this.spec = spec;
     this.path = parent === undefined ? plan.id : `${parent.path}/${plan.id}`;
     this.commands = new ChildCommands(this, actors);
+    this.#lone = new LoneRestarts(actors.timers, (child, why) => this.#startFailed(child, why));
     this.#listed = spec.children.map((child) => this.#makeNode(child));
   }
 
@@ -154,7 +153,7 @@ export class SupervisorNode implements Node, Parent {
     this.#actors.emit({ kind: 'restart', child: child.path, reason, text, delayMs, restarts });
     const { strategy } = this.spec;
     if (strategy === 'oneForOne' || strategy === 'simpleOneForOne')
-      return this.#restartOne(child, delayMs);
+      return this.#lone.begin(child, delayMs);
     const all = [...this.#children.values()];
     void this.#restartGroup(all.slice(strategy === 'oneForAll' ? 0 : all.indexOf(child)), delayMs);
   }
@@ -171,8 +170,7 @@ export class SupervisorNode implements Node, Parent {
   /** True for a child that is down and will be started without being asked for. */
   isRestarting(child: Node): boolean {
     if (child.state !== 'down') return false;
-    if (this.#timers.has(child) || this.#attempts.has(child)) return true;
-    return this.#group?.members.has(child) ?? false;
+    return this.#lone.has(child) || (this.#group?.members.has(child) ?? false);
   }
 
   /** Adds a child behind the others. */
@@ -194,10 +192,15 @@ export class SupervisorNode implements Node, Parent {
 
   /** Stops a child and does not start it again. */
   terminate(child: Node): Promise<void> {
-    this.#timers.get(child)?.cancel();
-    this.#timers.delete(child);
-    this.#attempts.delete(child);
+    this.#lone.cancel(child);
     return child.stop();
+  }
+
+  /** Ends the supervisor if its significant children have ended, and that is known by now. */
+  reconsider(): void {
+    // Of children that are being started it is not known yet which will run.
+    const isKnown = this.#group === undefined || this.spec.autoShutdown !== 'allSignificant';
+    if (this.#state === 'running' && isKnown) this.#endIfDone();
   }
 
   #makeNode(plan: PlannedChild): Node {
@@ -215,13 +218,14 @@ export class SupervisorNode implements Node, Parent {
     this.#actors.changed({ kind: 'placed', parent, id, subject: 'supervisor', words: this.#id });
   }
 
-  /** Starts children in order, unless the era changes. Each of them is down. */
+  /** Starts children in order, unless the era changes. Each is down, or forgotten. */
   async #startAll(children: readonly Node[], era: number): Promise<void> {
     for (const child of children) {
+      if (this.#children.get(child.plan.id) !== child) continue;
       this.#current = child;
       const outcome = await child.start();
       if (era !== this.#era) return;
-      if (outcome.state === 'running') continue;
+      if (outcome.state === 'running' || this.commands.takesFailure(child, outcome.text)) continue;
       if (this.#state === 'starting') await this.#failStart(outcome.text);
       else this.#startFailed(child, outcome);
       return;
@@ -239,28 +243,6 @@ export class SupervisorNode implements Node, Parent {
     this.#onStart = undefined;
     await this.#halt();
     onStart?.({ state: 'failed', text });
-  }
-
-  #restartOne(child: Node, delayMs: number): void {
-    if (delayMs === 0) {
-      void this.#startOne(child);
-      return;
-    }
-    const timer = this.#actors.timers.after(delayMs, () => {
-      this.#timers.delete(child);
-      void this.#startOne(child);
-    });
-    this.#timers.set(child, timer);
-  }
-
-  async #startOne(child: Node): Promise<void> {
-    const attempt = (this.#attempt += 1);
-    this.#attempts.set(child, attempt);
-    const outcome = await child.start();
-    // Whoever stopped or restarted the child in the meantime has ended this attempt.
-    if (this.#attempts.get(child) !== attempt) return;
-    this.#attempts.delete(child);
-    if (outcome.state === 'failed') this.#startFailed(child, outcome);
   }
 
   #startFailed(child: Node, { text, event }: Omit<Ending, 'reason'>): void {
@@ -293,10 +275,7 @@ export class SupervisorNode implements Node, Parent {
     }
     const start = (): void => {
       group.phase = 'starting';
-      void this.#startAll(
-        members.filter((member) => member.plan.restart !== 'temporary'),
-        era,
-      );
+      void this.#startAll(members, era);
     };
     const waitMs = dueMs - clock.monotonicMs();
     if (waitMs <= 0) start();
@@ -312,9 +291,7 @@ export class SupervisorNode implements Node, Parent {
     else child.release();
     if (!child.plan.significant) return;
     this.#done = `its significant child ${child.plan.id} has ended (${ending.reason})`;
-    // Of children that are being started it is not known yet which will run.
-    const isKnown = this.#group === undefined || this.spec.autoShutdown !== 'allSignificant';
-    if (this.#state === 'running' && isKnown) this.#endIfDone();
+    this.reconsider();
   }
 
   #endIfDone(): void {
@@ -322,9 +299,11 @@ export class SupervisorNode implements Node, Parent {
     if (this.#done === undefined) return;
     const isLeft = (child: Node): boolean =>
       child.plan.significant && (child.state !== 'down' || this.isRestarting(child));
-    const goesOn = autoShutdown === 'allSignificant' && [...this.#children.values()].some(isLeft);
+    const left =
+      autoShutdown === 'allSignificant' ? [...this.#children.values()].filter(isLeft) : [];
+    const goesOn = left.some((child) => !this.commands.concerns(child));
     if (goesOn || autoShutdown === 'never') this.#done = undefined;
-    else void this.#end(this.#done);
+    else if (left.length === 0) void this.#end(this.#done);
   }
 
   #giveUp(child: Node, ending: Ending): void {
@@ -362,9 +341,7 @@ export class SupervisorNode implements Node, Parent {
   async #stopChildren(): Promise<void> {
     this.#era += 1;
     this.#setState('stopping');
-    for (const timer of this.#timers.values()) timer.cancel();
-    this.#timers.clear();
-    this.#attempts.clear();
+    this.#lone.cancelAll();
     this.#group?.timer?.cancel();
     this.#group = undefined;
     const { path } = this.#current ?? this;

@@ -253,3 +253,21 @@ test('a turn of one message: the actor behind gets the next', () => {
   expect(depths).toEqual([1, 1, 1, 1, 0]);
   expect(system.step(0)).toBe(0);
 });
+
+test.each([
+  [{ wrokers: 3 }, 'a stepped system has no option wrokers'],
+  [{ workers: 0 }, 'workers is 0; it must be an integer from 1 to 1024'],
+  [{ mailboxCapacity: 1_000 }, 'mailboxCapacity is 1000; it must be an integer from 2 to 256'],
+])('a stepped system refuses %o', (options, text) => {
+  expect(() => steppedSystem({ behaviours: [], ...options })).toThrow(text);
+});
+
+test('the refusal of an ended actor does not name the one that has its place', async () => {
+  const system = steppedSystem({ behaviours: [Shop, Hasty], workers: 1, maxActors: 1 });
+  const shop = system.spawn(0, Shop);
+  system.exit(shop, 'killed');
+  await system.settle();
+  expect(() => shop.tell.take()).toThrow('Shop#1 has ended');
+  system.spawn(0, Hasty, shop);
+  expect(() => shop.tell.take()).toThrow('an earlier actor #1 has ended');
+});

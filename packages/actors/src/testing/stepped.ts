@@ -23,11 +23,13 @@ import type { ActorTracer } from '../contract/tracing.js';
 import type { SupervisionTree } from '../contract/tree.js';
 import { indexOfId } from '../actor-id.js';
 import type { ControlParts } from '../control/control.js';
+import { ActorsError } from '../errors.js';
 import type { ExitListener } from '../exit-event.js';
 import { GuardedQueue } from '../guarded-queue.js';
 import { GENERATIONS, MAX_WORKERS } from '../limits.js';
 import { SystemMemory } from '../memory.js';
 import type { MemorySizes } from '../memory.js';
+import { checkRange } from '../options.js';
 import { CONTROL_THREAD, MAIN_THREAD } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { ClusterCalls } from '../remote/cluster-calls.js';
@@ -170,6 +172,7 @@ class Stepped implements SteppedSystem {
       options;
     const { time = virtualTime(), machine: ______, onWake: _______, place, ...others } = rest;
     const { arenas = [], ...given } = others;
+    checkSizes(given);
     this.#arenas = arenas;
     const sizes: MemorySizes = { ...steppedDefaults, ...given, node: 0 };
     this.#options = options;
@@ -255,7 +258,8 @@ class Stepped implements SteppedSystem {
 
   readonly settle = async (): Promise<void> => {
     for (let quiet = 0; quiet < QUIET_ROUNDS; quiet++) {
-      for (const { scheduler } of this.workers) if (scheduler.step(BUDGET) > 0) quiet = 0;
+      for (const { hasWork, scheduler } of this.workers)
+        if (scheduler.step(BUDGET) > 0 || hasWork) quiet = 0;
       for (const end of this.#control?.ends ?? []) {
         if (!end.hasWork) continue;
         end.step();
@@ -346,4 +350,14 @@ function mainEnd(thread: ActorThread): SteppedEnd {
     },
     step: () => drainInbox(thread),
   };
+}
+
+/** @throws ActorsError ACTORS_OPTION_INVALID */
+function checkSizes(given: Readonly<Record<string, unknown>>): void {
+  for (const [name, setting] of Object.entries(given)) {
+    if (!Object.hasOwn(steppedDefaults, name))
+      throw new ActorsError('ACTORS_OPTION_INVALID', `a stepped system has no option ${name}`);
+    // A test may want these scarcer than threads could work with.
+    checkRange(name, setting, name === 'slots' || name === 'heapMiB' ? 1 : undefined);
+  }
 }

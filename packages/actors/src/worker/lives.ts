@@ -339,7 +339,7 @@ export class Lives {
     const activation = this.activations.of(index);
     if (activation === undefined) return '';
     this.activations.drop(index);
-    if (activation.kind !== 'terminate') activation.self.isOver = true;
+    if (activation.kind !== 'terminate') activation.self.end();
     if (activation.kind !== 'handler') return '';
     const closed = activation.steps?.close.bind(activation.steps, reason !== 'killed');
     const text = closed === undefined ? '' : asTurn(this.thread, index, closed);
@@ -355,7 +355,7 @@ export class Lives {
     view.at = thread.payloadWord(0);
     const program = thread.programs[this.words[this.blockOf(index) + BEHAVIOUR]];
     if (program?.stateLayout === undefined) return;
-    self.isOver = true;
+    self.end();
     (self.state as FieldsViewObject).at = thread.memory.region.plan.sections.scratch.word;
   }
 
@@ -363,7 +363,7 @@ export class Lives {
   private terminate(block: number, reason: ExitReason): PromiseLike<unknown> | string | undefined {
     const self = this.instances.drop(block);
     if (self === undefined) return undefined;
-    self.isOver = true;
+    self.end();
     const terminate = this.thread.programs[this.words[block + BEHAVIOUR]]?.code.terminate;
     if (terminate === undefined || reason === 'killed') return undefined;
     try {

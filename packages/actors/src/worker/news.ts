@@ -3,7 +3,8 @@
  * linked exit does to an actor without `exited`.
  *
  * NEWS-1 (SCHEDULER-3): news that are there are handled before messages. They wait while the actor
- *   starts, or awaits in a handler; a linked exit that it does not handle waits for nothing.
+ *   starts, or awaits in a handler; a linked exit that it does not handle waits for nothing, nor
+ *   do news of a relation that it has ended: they only hold a record.
  * NEWS-2: a handler is a turn of its actor. What it throws is the actor's exit, and it is
  *   synchronous: a promise is an error.
  * NEWS-3 (ACTORS-S3): news cost a reduction each. The rest of many waits for the next pass, and
@@ -115,7 +116,9 @@ export class NewsTurns {
   }
 
   #mayHandle(node: number, block: number, { code }: Program): boolean {
-    if (this.#thread.relations.isLink(node) && code.exited === undefined) return true;
+    const { relations } = this.#thread;
+    if (relations.isEnded(node) || (relations.isLink(node) && code.exited === undefined))
+      return true;
     const isRunning = Atomics.load(this.#words, block + word.phase) === Phase.running;
     return isRunning && this.#words[block + plain.activation] === 0;
   }

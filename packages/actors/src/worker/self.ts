@@ -8,6 +8,7 @@ import type { NameRegistry, WhenRegisteredOptions } from '../contract/names.js';
 import { ActorsError } from '../errors.js';
 import { ActorBlock } from '../layouts.js';
 import { viewExpired } from '../generated/views.js';
+import { Phase } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { requestActor, requestSpawn } from '../remote/request.js';
 import type { ActorRef } from '../contract/ref.js';
@@ -43,8 +44,8 @@ export class ActorSelf implements NameRegistry, Relating {
   state: unknown;
   /** Set by `stop`; the scheduler ends the actor after the handler. */
   stopRequested = false;
-  /** Its incarnation has ended: it makes no timers for the next one. */
-  isOver = false;
+  /** The actor's incarnation when this one's ended; −1 until then. */
+  private endedIn = -1;
 
   constructor(home: WorkerHome, low: number, high: number, state: unknown) {
     this.home = home;
@@ -55,6 +56,16 @@ export class ActorSelf implements NameRegistry, Relating {
 
   get ref(): ActorRefObject {
     return this.home.thread.refAt(this.low, this.high) ?? this.expired();
+  }
+
+  /** Its incarnation has ended: it makes no timers or relations for the next one. */
+  get isOver(): boolean {
+    return this.endedIn >= 0;
+  }
+
+  /** On the owner's thread, when its incarnation ends. */
+  end(): void {
+    if (!this.isOver) this.endedIn = this.home.thread.incarnationOf(this.low, this.high);
   }
 
   get worker(): number {
@@ -147,7 +158,7 @@ export class ActorSelf implements NameRegistry, Relating {
 
   /** Its actor goes on on another worker: what this one changed would be lost. */
   retire(): void {
-    this.isOver = true;
+    this.end();
     this.low = 0;
     Object.defineProperty(this, 'state', { get: moved, set: moved });
   }
@@ -183,7 +194,7 @@ export class ActorSelf implements NameRegistry, Relating {
 
   unlink(target: ActorRef): boolean {
     this.check();
-    return unlink(this.home.thread, this, target);
+    return !this.isSucceeded() && unlink(this.home.thread, this, target);
   }
 
   register(name: string, ref: ActorRef): void {
@@ -222,6 +233,14 @@ export class ActorSelf implements NameRegistry, Relating {
   private checkNotOver(what: string): void {
     this.check();
     if (this.isOver) throw new ActorsError('ACTORS_EXITED', `an actor that ends takes no ${what}`);
+  }
+
+  /** True once a later incarnation starts or runs, whose links are not this one's (LIVES-4). */
+  private isSucceeded(): boolean {
+    if (!this.isOver) return false;
+    const { thread } = this.home;
+    const phase = thread.words[thread.blockOf(this.low) + ActorBlock.word.phase];
+    return phase === Phase.starting || thread.incarnationOf(this.low, this.high) > this.endedIn;
   }
 
   private expired(): never {

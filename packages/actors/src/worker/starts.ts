@@ -181,7 +181,7 @@ export class Starts {
       if (ends !== undefined) this.#end(index, ends);
     };
     const failed = (error: unknown): void => {
-      self.isOver = true;
+      self.end();
       this.#end(index, failure, error);
     };
     try {

@@ -21,9 +21,9 @@ function door() {
   void log.follow(group);
   const sent: ClusterMessage[] = [];
   const send = (_address: string, message: ClusterMessage): void => void sent.push(message);
-  const admission = new Admission({ cluster: 'c', consensus: group, log, send });
-  const ask = (of: NodeStart): Promise<void> =>
-    admission.join({ kind: 'join', node: of, address: 'there', asked: 'here', seekers: [] });
+  const admission = new Admission({ cluster: 'c', hasRaft: false, consensus: group, log, send });
+  const ask = (of: NodeStart): Promise<void> => admission.join(
+    { kind: 'join', node: of, address: 'there', asked: 'here', hasRaft: false, seekers: [] });
   const remove = async (of: NodeStart): Promise<void> => {
     const command = encodeCommand({ kind: 'remove', id: of.id, boot: of.boot });
     await log.reached(await group.propose(command));

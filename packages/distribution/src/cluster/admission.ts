@@ -5,6 +5,7 @@
 import type { Consensus } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import type { ClusterMessage } from './messages.js';
+import { otherConsensus } from './node-disk.js';
 import type { NodeStart } from './registry.js';
 import { encodeCommand } from './registry-log.js';
 import type { RegistryLog } from './registry-log.js';
@@ -14,6 +15,7 @@ type MessageOf<Kind> = Extract<ClusterMessage, { readonly kind: Kind }>;
 export interface AdmissionParts {
   /** Id of the cluster. */
   readonly cluster: string;
+  readonly hasRaft: boolean;
   readonly consensus: Consensus;
   readonly log: RegistryLog;
   readonly send: (address: string, message: ClusterMessage) => void;
@@ -72,7 +74,7 @@ export class Admission {
     return log.registry.node(id) === undefined && consensus.members().includes(id) !== isFounding;
   }
 
-  async join({ node, address, asked }: MessageOf<'join'>): Promise<void> {
+  async join({ node, address, asked, hasRaft }: MessageOf<'join'>): Promise<void> {
     const { cluster, consensus, log, send } = this.#parts;
     const { boot } = node;
     const starts = log.registry.startsBefore(node.id);
@@ -80,7 +82,8 @@ export class Admission {
       send(address, { kind: 'earlierStarts', boot, starts });
       return;
     }
-    const reason = await this.admit(node);
+    const own = this.#parts.hasRaft;
+    const reason = hasRaft === own ? await this.admit(node) : otherConsensus(own);
     if (reason !== undefined) send(address, { kind: 'refused', boot, reason });
     else if (log.registry.has(node)) {
       const { committedIndex, committedEntry } = consensus.status();

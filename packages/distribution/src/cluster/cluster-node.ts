@@ -16,6 +16,7 @@ import { voterCount } from '../raft/members.js';
 import { Admission } from './admission.js';
 import { Caretaker } from './caretaker.js';
 import type { Cluster } from './cluster.js';
+import { Comeback } from './comeback.js';
 import { ASK_MS } from './entrance.js';
 import { LoadBoard } from './load-board.js';
 import { LoadReporter } from './load-reporter.js';
@@ -33,6 +34,7 @@ export class ClusterNode implements Cluster {
   readonly #log: RegistryLog;
   readonly #roll: Roll;
   readonly #admission: Admission;
+  readonly #comeback: Comeback;
   readonly #caretaker: Caretaker;
   readonly #board = new LoadBoard();
   readonly #reporter: LoadReporter;
@@ -42,7 +44,6 @@ export class ClusterNode implements Cluster {
   readonly #due = new Set<string>();
   readonly #heardMs = new Map<string, number>();
   #self: RegisteredNode | undefined;
-  #entering: { resolve(): void; reject(error: unknown): void } | undefined;
   #isLeaving = false;
   /** It is no member any more. */
   #isOver = false;
@@ -67,7 +68,9 @@ export class ClusterNode implements Cluster {
     this.#roll = new Roll((event) => {
       for (const listener of this.#listeners) listener(event);
     });
-    this.#admission = new Admission({ cluster, consensus, log, send });
+    const hasRaft = options.consensus === undefined;
+    this.#admission = new Admission({ cluster, hasRaft, consensus, log, send });
+    this.#comeback = new Comeback(parts);
     this.#reporter = new LoadReporter({
       ...options,
       boot: start.boot,
@@ -134,23 +137,21 @@ export class ClusterNode implements Cluster {
    * @param snapshot of another member, if one gave it
    */
   async enter(endMs: number, snapshot: RegistrySnapshot | undefined): Promise<void> {
-    const { consensus, options } = this.#parts;
-    const { id, cluster, joinMs, timers, clock } = options;
+    const { consensus } = this.#parts;
     await this.#log.load();
     if (snapshot !== undefined) this.#log.restore(snapshot);
     this.#tick();
-    const entered = new Promise<void>((resolve, reject) => {
-      this.#entering = { resolve, reject };
-    });
-    if (this.#self !== undefined) this.#entering?.resolve();
+    const entered = this.#comeback.wait(endMs);
+    if (this.#self !== undefined) this.#comeback.resolve();
     // Once the log has ended, a read says why.
     this.#log.follow(consensus).then(() => consensus.read())
       .catch((error: unknown) => this.#fail(error as Error));
-    const late = new DistributionError('DISTRIBUTION_NO_QUORUM',
-      `the cluster ${cluster} had no leader for ${joinMs} ms who could let ${id} join`);
-    const leftMs = Math.max(0, endMs - clock.monotonicMs());
-    const timer = timers.after(leftMs, () => this.#entering?.reject(late));
-    await entered.finally(() => timer.cancel());
+    await entered;
+  }
+
+  /** No connection could be made. */
+  failed(_address: string, error: unknown): void {
+    this.#comeback.failed(error);
   }
 
   nodes(): readonly ClusterMember[] {
@@ -236,12 +237,13 @@ export class ClusterNode implements Cluster {
   }
 
   #tick(): void {
-    const { options, swim } = this.#parts;
+    const { options, swim, consensus } = this.#parts;
     const { timers, clock, timings } = options;
     const nowMs = clock.monotonicMs();
     this.#timer = timers.after(timings.gossipIntervalMs, () => this.#tick());
     this.#act(() => swim.tick(nowMs));
-    if (swim.activeCount === 1) this.#seek();
+    // Without a leader, those whom it knows may have moved, or be a part that has met by itself.
+    if (swim.activeCount === 1 || consensus.status().leader === undefined) this.#seek();
     if (nowMs >= this.#nextAskMs) {
       this.#nextAskMs = nowMs + ASK_MS;
       this.#ask();
@@ -276,12 +278,11 @@ export class ClusterNode implements Cluster {
       });
       return;
     }
-    // All whom it knows may have moved.
-    if (!isLed) void this.#parts.seedList.refresh();
     const asked = this.#anybody();
     if (asked === undefined) return;
     if (isWaiting || isBehind) {
-      send(asked, { kind: 'join', node: start, address, asked, seekers: [] });
+      const hasRaft = options.consensus === undefined;
+      send(asked, { kind: 'join', node: start, address, asked, hasRaft, seekers: [] });
     } else if (this.#letGo !== undefined || !isLed) {
       send(asked, { kind: 'memberCheck', cluster, node: start, address, index });
     }
@@ -300,7 +301,7 @@ export class ClusterNode implements Cluster {
   }
 
   #refuse(reason: string): void {
-    this.#entering?.reject(new DistributionError('DISTRIBUTION_JOIN_REFUSED', reason));
+    this.#comeback.reject(new DistributionError('DISTRIBUTION_JOIN_REFUSED', reason));
   }
 
   /** Waits until the others go on without this node; if they do not say so, the decision stands. */
@@ -349,7 +350,7 @@ export class ClusterNode implements Cluster {
     if (kind === 'joined') {
       if (isSelf) this.#self = node;
       this.#roll.refresh(node, swim.member(node.id));
-      if (isSelf) this.#entering?.resolve();
+      if (isSelf) this.#comeback.resolve();
       return;
     }
     this.#due.delete(node.boot);
@@ -384,7 +385,7 @@ export class ClusterNode implements Cluster {
 
   /** Stops by itself; whoever calls `stop` hears of what goes wrong with that. */
   #fail(reason: Error): void {
-    this.#entering?.reject(reason);
+    this.#comeback.reject(reason);
     this.#stop(reason).catch(() => undefined);
   }
 

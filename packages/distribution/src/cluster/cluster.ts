@@ -86,17 +86,18 @@ class Ends {
 /** Who takes what comes over the links: the entrance, then the node. */
 interface Receiver {
   receive(message: ClusterMessage): void;
-  failed?(address: string, error: unknown): void;
+  failed(address: string, error: unknown): void;
 }
 
 async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Cluster> {
   const { id, clock, timers, random, storage, discovery } = options;
   const endMs = clock.monotonicMs() + options.joinMs;
-  const disk = await NodeDisk.open(options);
+  const hasRaft = options.consensus === undefined;
+  const disk = await NodeDisk.open({ ...options, hasRaft });
   let node: ClusterNode | undefined;
   // The folder is another's only after the last write.
   ends.add(() => Promise.allSettled([node?.saved()]).then(() => disk.close()));
-  if (options.consensus === undefined) await requireRaftLog(storage);
+  if (hasRaft) await requireRaftLog(storage);
   const { transport, cluster, bootstrap } = options;
   const clusterId = (): string | undefined => disk.record.clusterId || undefined;
   const port = await openPort({
@@ -104,7 +105,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   });
   ends.add(() => port.close());
   const address = options.publicAddress ?? port.address;
-  let receiver: Receiver = { receive: () => undefined };
+  let receiver: Receiver = { receive: () => undefined, failed: () => undefined };
   const links = new MessageLinks<ClusterMessage>({
     transport: port.service('cluster'),
     clock,
@@ -112,7 +113,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     encode: encodeMessage,
     decode: decodeMessage,
     receive: (message) => receiver.receive(message),
-    failed: (peer, error) => receiver.failed?.(peer, error),
+    failed: (peer, error) => receiver.failed(peer, error),
   });
   ends.add(() => links.close());
   await links.listen(port.address);
@@ -143,7 +144,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     beforeSnapshot: async () => node?.saved(),
   }));
   ends.add(() => log.stop());
-  const votersMax = options.consensus === undefined ? options.votersMax : Infinity;
+  const votersMax = hasRaft ? options.votersMax : Infinity;
   const [consensus, shared] = [boundByQuorum(log, options), boundByQuorum(log, options)];
   ends.add(async () => void await Promise.all([consensus.stop(), shared.stop()]));
   node = new ClusterNode({

@@ -35,7 +35,7 @@ export interface EntranceParts {
 /** From question to question. */
 export const ASK_MS = 250;
 /** Nodes that are started together have met by then. */
-const PATIENCE_MS = 3_000;
+export const PATIENCE_MS = 3_000;
 
 /** See the file's header. */
 export class Entrance {
@@ -134,9 +134,9 @@ export class Entrance {
 
   #ask(): void {
     const { disk, address, send } = this.#parts;
-    for (const asked of this.#addresses) {
-      send(asked, { kind: 'join', node: disk.start, address, asked, seekers: this.#founders });
-    }
+    const own = { node: disk.start, address, hasRaft: disk.record.hasRaft };
+    for (const asked of this.#addresses)
+      send(asked, { kind: 'join', ...own, asked, seekers: this.#founders });
   }
 
   /** The known nodes that may found a cluster. */

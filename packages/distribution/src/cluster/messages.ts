@@ -56,6 +56,8 @@ export type ClusterMessage =
       readonly address: string;
       /** The address that the question went to. */
       readonly asked: string;
+      /** As in its `NodeRecord`. */
+      readonly hasRaft: boolean;
       /** Of a node without a cluster that may found one; otherwise empty. */
       readonly seekers: readonly Seeker[];
     }
@@ -200,7 +202,7 @@ const report = record<LoadReport>({
 });
 
 const messageForm = oneOf<ClusterMessage>({
-  join: { node, address, asked: address, seekers },
+  join: { node, address, asked: address, hasRaft: flag, seekers },
   seekers: { asked: address, seekers },
   waiting: { asked: address },
   earlierStarts: { boot: token, starts: count },

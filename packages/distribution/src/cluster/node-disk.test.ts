@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { NodeDisk } from './node-disk.js';
 
 const open = (storage: Storage, seed = 1, id = 'a', cluster = 'shop'): Promise<NodeDisk> =>
-  NodeDisk.open({ id, cluster, storage, random: seededRandom(seed) });
+  NodeDisk.open({ id, cluster, hasRaft: true, storage, random: seededRandom(seed) });
 
 describe('CLUSTER-C3: what a node remembers', () => {
   it('counts its starts on one disk', async () => {

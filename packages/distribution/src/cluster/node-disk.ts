@@ -14,6 +14,8 @@ export interface NodeRecord extends NodeStart {
   readonly cluster: string;
   /** Empty until the node has a cluster. */
   readonly clusterId: string;
+  /** Whether its nodes decide by their own Raft, or the option `consensus` does. */
+  readonly hasRaft: boolean;
   /** Whether this node founded it. */
   readonly isFounder: boolean;
   /** Of the cluster's log, when the node came to it with this disk. */
@@ -26,7 +28,7 @@ export interface NodeRecord extends NodeStart {
 
 const isRecord: Check = has({
   id: isText, disk: isText, start: isCount, boot: isText, cluster: isText, clusterId: isText,
-  isFounder: isFlag, joinedIndex: isCount, joinedEntry: isCount, follows: isText,
+  hasRaft: isFlag, isFounder: isFlag, joinedIndex: isCount, joinedEntry: isCount, follows: isText,
 });
 
 /** Two words of randomness: enough that no two disks, starts or clusters have the same. */
@@ -35,9 +37,17 @@ export function drawToken(random: Random): string {
   return word() + word();
 }
 
+/** Why a node cannot be in a cluster that decides otherwise: each lease would have two holders. */
+export function otherConsensus(clusterHasRaft: boolean): string {
+  return clusterHasRaft
+    ? 'the nodes of this cluster decide by Raft, and this one was given another consensus'
+    : 'the nodes of this cluster were given a consensus, such as etcd, and this one none';
+}
+
 export interface NodeDiskOptions {
   readonly id: string;
   readonly cluster: string;
+  readonly hasRaft: boolean;
   readonly storage: Storage;
   readonly random: Random;
 }
@@ -56,9 +66,11 @@ export class NodeDisk {
 
   /**
    * Counts one more start, on disk before anything is sent.
-   * @throws DistributionError DISTRIBUTION_STORAGE_IN_USE, DISTRIBUTION_NODE_CORRUPT
+   * @throws DistributionError DISTRIBUTION_STORAGE_IN_USE, DISTRIBUTION_NODE_CORRUPT,
+   *   DISTRIBUTION_OPTION_INVALID
    */
-  static async open({ id, cluster, storage, random }: NodeDiskOptions): Promise<NodeDisk> {
+  static async open(options: NodeDiskOptions): Promise<NodeDisk> {
+    const { id, cluster, hasRaft, storage, random } = options;
     const lock = await storage.lock(LOCK);
     if (lock.kind === 'held') {
       throw new DistributionError('DISTRIBUTION_STORAGE_IN_USE',
@@ -71,12 +83,14 @@ export class NodeDisk {
           `the storage ${storage.place} is that of the node ${known.id} of the cluster ` +
           `${known.cluster}, not of ${id} of ${cluster}`);
       }
+      if (known !== undefined && known.clusterId !== '' && known.hasRaft !== hasRaft)
+        throw new DistributionError('DISTRIBUTION_OPTION_INVALID', otherConsensus(known.hasRaft));
       const first = {
         id, cluster, clusterId: '', isFounder: false, joinedIndex: 0, joinedEntry: 0, follows: '',
         start: 0,
       };
       const before = known ?? { ...first, disk: drawToken(random) };
-      const node = new NodeDisk(storage, () => lock.release(), { ...before, boot: '' });
+      const node = new NodeDisk(storage, () => lock.release(), { ...before, hasRaft, boot: '' });
       await node.write({ start: before.start + 1, boot: drawToken(random) });
       return node;
     } catch (error) {

@@ -82,7 +82,7 @@ export interface ClusterOptions {
    */
   readonly joinMs?: number;
   /**
-   * Told why a new node is no member yet, in one sentence: after 3 s, and then after twice as long
+   * Told why this node is no member yet, in one sentence: after 3 s, and then after twice as long
    * each time, until `joinMs`.
    * @default nobody is
    */

@@ -11,6 +11,7 @@ import { msgpackCodec, RuntimeError } from '@ganglion/runtime';
 import type { Storage } from '@ganglion/runtime/contract';
 import type { Consensus } from '../contract.js';
 import { DistributionError } from '../errors.js';
+import { seal, unseal } from '../sealed.js';
 import type { RegistryDigest, RegistrySnapshot } from './messages.js';
 import { isRegistryCommand, isRegistrySnapshot } from './messages.js';
 import { Registry } from './registry.js';
@@ -120,7 +121,8 @@ export class RegistryLog {
   async load(): Promise<void> {
     const bytes = await this.#storage.read(FILE);
     if (bytes === undefined) return;
-    const snapshot = decode(bytes);
+    const contents = unseal(bytes);
+    const snapshot = contents && decode(contents);
     if (!isRegistrySnapshot(snapshot)) {
       throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
         `${FILE} in the storage ${this.#storage.place} is not what a node writes`);
@@ -196,7 +198,7 @@ export class RegistryLog {
     this.#isSaveDue = true;
     this.#saved = this.#saved.then(() => {
       this.#isSaveDue = false;
-      return this.#storage.replace(FILE, codec.encode(this.snapshot));
+      return this.#storage.replace(FILE, seal(codec.encode(this.snapshot)));
     }).catch((error: unknown) => this.#failed((this.#failure = error)));
   }
 

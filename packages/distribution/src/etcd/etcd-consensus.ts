@@ -61,12 +61,13 @@ class EtcdConsensus implements Consensus {
       session,
       submit: (request, settle) => this.#submit(request, settle),
     });
-    this.#reads = new Reads({ prefix, max: pendingMax, gateway, view });
+    const failed = (cause: unknown): void => this.#end(new DistributionError(
+      'DISTRIBUTION_STOPPED', `the group below ${prefix} is gone`, { cause }));
+    this.#reads = new Reads({ prefix, max: pendingMax, gateway, view, failed });
     this.#feed = new Feed({
       prefix, gateway, view, clock, silenceMs: leaseMs,
       changed: () => this.#changed(),
-      failed: (cause) => this.#end(new DistributionError(
-        'DISTRIBUTION_STOPPED', `the group below ${prefix} is gone`, { cause })),
+      failed,
     });
   }
 

@@ -19,6 +19,8 @@ export interface ReadsOptions {
   readonly max: number;
   readonly gateway: Caller;
   readonly view: GroupView;
+  /** etcd has less than this node has seen of it: it was wiped, or restored. */
+  readonly failed: (cause: Error) => void;
 }
 
 /** See the file's header. */
@@ -63,16 +65,19 @@ export class Reads {
   }
 
   async #ask(): Promise<void> {
-    const { prefix, gateway } = this.#options;
+    const { prefix, gateway, view, failed } = this.#options;
     const asking = this.#reads.filter(({ revision }) => revision === undefined);
     if (asking.length === 0) return;
     this.#isBusy = true;
+    const seen = view.group.revision;
     const answer = await groupRevision(gateway, prefix);
     this.#isBusy = false;
     if (answer.kind === 'lost') return;
     if (answer.kind === 'refused') {
       this.#reads = this.#reads.filter((read) => !asking.includes(read));
       for (const { reject } of asking) reject(refusal(prefix, answer.reason));
+    } else if (answer.body < seen) {
+      return failed(new RangeError(`its revision is ${answer.body}, and has been ${seen}`));
     } else {
       for (const read of asking) read.revision = answer.body;
       this.check();

@@ -1,5 +1,6 @@
 import type { Storage } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
+import { sealCounts, unsealCounts } from '../sealed.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
 import { RaftStore } from './raft-store.js';
 
@@ -63,11 +64,11 @@ function missing(file: string, without: string): DistributionError {
  */
 export async function nextBoot(storage: Storage, earlier: number): Promise<number> {
   const bytes = await storage.read(BOOT_FILE);
-  const text = bytes === undefined ? String(earlier) : new TextDecoder().decode(bytes);
-  const boot = Number(text) + 1;
-  if (!/^\d+$/.test(text) || !Number.isSafeInteger(boot)) {
+  const [last] = bytes === undefined ? [earlier] : unsealCounts(bytes);
+  if (last === undefined) {
     throw new DistributionError('DISTRIBUTION_LOG_CORRUPT', `${BOOT_FILE} holds no number`);
   }
-  await storage.replace(BOOT_FILE, new TextEncoder().encode(String(boot)));
+  const boot = last + 1;
+  await storage.replace(BOOT_FILE, sealCounts(boot));
   return boot;
 }

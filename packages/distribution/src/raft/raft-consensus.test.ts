@@ -119,6 +119,14 @@ describe('CLUSTER-C7: raft()', () => {
     expect(member('c').members().toSorted()).toEqual(['b', 'c']);
   });
 
+  it('a follower that removes itself hears that it is done', async () => {
+    const { member, pass } = await founded(THREE);
+    await pass(member('a').propose(bytes('1')));
+    const remove = THREE.find((id) => member(id).status().role === 'follower') ?? '';
+    await pass(member(remove).changeMembers({ remove }));
+    expect(member(remove).members().toSorted()).toEqual(THREE.filter((id) => id !== remove));
+  });
+
   it('ELECTORATE-1: members that never ran stop nothing, and vote when they do run', async () => {
     const { members, group, member, pass, time } = await founded(['a']);
     for (const add of ['b', 'c']) await pass(member('a').changeMembers({ add }));

@@ -82,7 +82,7 @@ export class RaftConsensus implements Consensus {
     this.#boot = boot;
     // A leader may yet answer reads of earlier starts: their numbers are far from these.
     this.#reads = new Reads(random.fork(`reads of boot ${boot}`).u32() * 2 ** 20);
-    this.#source = new Source({ random: random.fork('source'), contacts: options.contacts });
+    this.#source = new Source({ random: random.fork('source'), contacts: () => this.#contacts() });
     this.#state = new GroupState(options.leaseWaitersMax + 1);
     this.#leaseWatch = new LeaseWatch(options.leaseMs);
     this.#electorate = new Electorate(id, options.isAlive);
@@ -228,6 +228,14 @@ export class RaftConsensus implements Consensus {
       this.#submissions.isWaiting || this.#reads.size > 0 || this.#changes.waiting.length > 0;
     const source = this.#source.next(this.members(), isWaiting);
     if (source !== undefined) this.#node.fetch(source, isWaiting);
+  }
+
+  /** No leader tells a member of its own removal: who waits for a change asks the others. */
+  #contacts(): readonly string[] {
+    const { id, contacts } = this.#options;
+    const known = contacts();
+    if (known.length > 0 || this.#changes.waiting.length === 0) return known;
+    return this.members().filter((member) => member !== id);
   }
 
   #pass(leader: string, commands: readonly Uint8Array[]): void {

@@ -193,3 +193,19 @@ it('a snapshot with any one byte changed is refused', async () => {
     await expect(open(storage)).rejects.toThrow('raft/snapshot is not what a Raft node writes');
   }
 });
+
+it.each([
+  ['a change of members, though it crashed', 3, false], ['anything, if it stopped', 2, true],
+])('LOG-FLOOR-1: a log that has lost %s, is refused', async (_what, steps, isClosed) => {
+  const storage = memoryStorage();
+  const store = await open(storage);
+  for (const step of STEPS.slice(0, steps)) await step(store);
+  const floor = await storage.read('raft/floor');
+  await store.close();
+  if (!isClosed) await storage.replace('raft/floor', floor ?? new Uint8Array());
+  const log = await storage.openLog('raft/log-0');
+  const { length } = log;
+  await log.truncate(length - 1);
+  await log.close();
+  await expect(open(storage)).rejects.toThrow(`raft/log-0 has ${length - 1} of the ${length} `);
+});

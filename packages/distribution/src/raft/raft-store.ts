@@ -8,18 +8,20 @@
  *   file. While that is written, saves go to the old log and to the new one.
  */
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import type { Log, Storage } from '@ganglion/runtime/contract';
 import type { Form } from '../binary.js';
 import {
   ByteWriter, count, decode, encode, encodeView, listOf, optional, record,
 } from '../binary.js';
 import { DistributionError } from '../errors.js';
+import { seal, unseal } from '../sealed.js';
 import type {
   Configuration, Entry, HardState, Ready, Snapshot, StoredState,
 } from './contract.js';
 import { entryForm, hardStateForm, snapshotForm } from './forms.js';
 import { inParts } from './in-parts.js';
+import { raiseFloor, requireFloor } from './log-floor.js';
+import type { LogPlace } from './log-floor.js';
 import { sizeOf } from './raft-log.js';
 
 /**
@@ -32,7 +34,7 @@ const recordForm: Form<StoredRecord> = record({
   hardState: optional(hardStateForm), entries: listOf(entryForm),
 });
 
-/** The snapshot's file, which ends with the SHA-256 of this. */
+/** What the snapshot's file has under its seal. */
 interface SnapshotFile {
   readonly log: number;
   readonly snapshot: Snapshot;
@@ -50,7 +52,6 @@ export interface RaftStoreOptions {
   readonly beforeSnapshot?: () => Promise<void>;
 }
 
-const HASH_BYTES = 32;
 /** Of entries in one record. */
 const RECORD_BYTES_MAX = 1_048_576;
 /** Of entries that are saved while a snapshot is written; later ones wait for it. */
@@ -107,8 +108,14 @@ export class RaftStore {
     const log = await storage.openLog(own);
     const state: StoredState = { hardState: { term: 0, vote: undefined }, snapshot, entries: [] };
     const store = new RaftStore(options, log, generation, state);
-    for await (const { bytes } of log.read()) store.#note(decode(recordForm, bytes));
-    await store.#removeOthers();
+    try {
+      await requireFloor(storage, name, store.#end);
+      for await (const { bytes } of log.read()) store.#note(decode(recordForm, bytes));
+      await store.#removeOthers();
+    } catch (error) {
+      await Promise.allSettled([log.close()]);
+      throw error;
+    }
     return store;
   }
 
@@ -137,8 +144,10 @@ export class RaftStore {
     }
     this.#note({ hardState, entries });
     const written = this.#write(this.#log, { hardState, entries });
+    const floor = entries.some(({ kind }) => kind === 'configuration') ? this.#end : undefined;
     if (this.#nextLog === undefined) await written;
     else await Promise.all([written, this.#write(this.#nextLog, { hardState, entries })]);
+    if (floor !== undefined) await raiseFloor(this.#storage, this.#name, floor);
   }
 
   /**
@@ -157,7 +166,15 @@ export class RaftStore {
   }
 
   async close(): Promise<void> {
+    const end = this.#end;
+    const synced = this.#log.sync();
+    // A disk that has failed or is full keeps the floor that it has.
+    await Promise.allSettled([synced.then(() => raiseFloor(this.#storage, this.#name, end))]);
     await Promise.all([this.#log.close(), this.#nextLog?.close()]);
+  }
+
+  get #end(): LogPlace {
+    return { generation: this.#generation, records: this.#log.length };
   }
 
   #note({ hardState, entries }: StoredRecord): void {
@@ -187,7 +204,7 @@ export class RaftStore {
     await this.#beforeSnapshot?.();
     const writer = new ByteWriter(this.#snapshot.data.length);
     const file = encode(fileForm, { log: generation, snapshot: this.#snapshot }, writer);
-    await this.#storage.replace(`${this.#name}/snapshot`, Buffer.concat([file, hashOf(file)]));
+    await this.#storage.replace(`${this.#name}/snapshot`, seal(file));
     const old = this.#log;
     this.#log = log;
     this.#nextLog = undefined;
@@ -207,14 +224,10 @@ function logName(name: string, generation: number): string {
   return `${name}/log-${generation}`;
 }
 
-function hashOf(bytes: Uint8Array): Buffer {
-  return createHash('sha256').update(bytes).digest();
-}
-
 function readFile(name: string, file: Uint8Array): SnapshotFile {
   try {
-    const contents = file.subarray(0, -HASH_BYTES);
-    assert(hashOf(contents).equals(file.subarray(-HASH_BYTES)), 'its hash is another');
+    const contents = unseal(file);
+    assert(contents !== undefined, 'its hash is another');
     return decode(fileForm, contents);
   } catch (cause) {
     const message = `${name}/snapshot is not what a Raft node writes`;

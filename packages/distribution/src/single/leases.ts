@@ -10,6 +10,7 @@ import type { Storage } from '@ganglion/runtime/contract';
 
 import type { Lease } from '../contract.js';
 import { DistributionError } from '../errors.js';
+import { sealCounts, unsealCounts } from '../sealed.js';
 
 const EPOCH_FILE = 'single/epoch';
 const EPOCH_BLOCK = 1_024;
@@ -45,12 +46,12 @@ class Epochs {
   async #reserve(storage: Storage): Promise<void> {
     try {
       const bytes = await storage.read(EPOCH_FILE);
-      const first = bytes === undefined ? 1 : Number(new TextDecoder().decode(bytes));
-      if (!Number.isSafeInteger(first) || first < 1) {
-        const message = `${EPOCH_FILE} does not hold an epoch; the storage belongs to another use`;
+      const [first] = bytes === undefined ? [1] : unsealCounts(bytes);
+      if (first === undefined) {
+        const message = `${EPOCH_FILE} does not hold an epoch; it is damaged, or of another use`;
         throw new DistributionError('DISTRIBUTION_LEASE_CORRUPT', message);
       }
-      await storage.replace(EPOCH_FILE, new TextEncoder().encode(String(first + EPOCH_BLOCK)));
+      await storage.replace(EPOCH_FILE, sealCounts(first + EPOCH_BLOCK));
       this.#next = first;
       this.#reservedBelow = first + EPOCH_BLOCK;
     } finally {

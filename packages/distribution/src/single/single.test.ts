@@ -135,7 +135,7 @@ describe('leases of single', () => {
     await storage.replace('single/epoch', bytes('not a number'));
     await expect(single({ id: 'a', storage }).lease('x')).rejects.toMatchObject({
       code: 'DISTRIBUTION_LEASE_CORRUPT',
-      message: 'single/epoch does not hold an epoch; the storage belongs to another use',
+      message: 'single/epoch does not hold an epoch; it is damaged, or of another use',
     });
   });
 

@@ -1,0 +1,107 @@
+/** Nodes that start again, and what they refuse or say then. */
+import { memoryStorage } from '@ganglion/runtime';
+import { expect, it, vi } from 'vitest';
+import { ClusterMachines } from '../fixtures/cluster-machines.js';
+import { single } from '../single/single.js';
+import type { Cluster } from './cluster.js';
+import { seeds } from './discovery.js';
+import type { ClusterOptions } from './options.js';
+
+vi.setConfig({ testTimeout: 30_000 });
+
+/** A cluster that a has founded, with these options, and in which all vote. */
+async function started(ids: readonly string[], ofFounder: Partial<ClusterOptions> = {}) {
+  const machines = new ClusterMachines();
+  const nodes: Cluster[] = [];
+  for (const id of ids) {
+    const options = id === 'a' ? { ...ofFounder, bootstrap: true } : {};
+    nodes.push(await machines.pass(machines.join(id, options)));
+  }
+  await machines.time.run(5_000);
+  for (const { consensus } of nodes) expect(consensus.members()).toHaveLength(ids.length);
+  const crashAll = async (): Promise<void> => {
+    for (const id of ids) await machines.crash(id);
+  };
+  return { machines, nodes, crashAll };
+}
+
+const alone: Partial<ClusterOptions> = { consensus: async ({ id }) => single({ id }) };
+
+it('LOG-FLOOR-1: a founder whose log was cut does not found its cluster anew', async () => {
+  const storage = memoryStorage();
+  const { machines, nodes, crashAll } = await started(['a', 'b', 'c'], { storage });
+  await machines.pass(Promise.all(nodes.map((node) => node.stop())));
+  await crashAll();
+  const log = await storage.openLog('raft/log-0');
+  await log.truncate(1);
+  await log.close();
+  await expect(machines.pass(machines.join('a', { storage }))).rejects.toMatchObject({
+    code: 'DISTRIBUTION_LOG_CORRUPT',
+    message: expect.stringMatching(/^raft\/log-0 has 1 of the \d+ records that were/) as string,
+  });
+});
+
+it('a flipped bit in the registry is named', async () => {
+  const storage = memoryStorage();
+  const { machines, nodes: [a], crashAll } = await started(['a'], { storage });
+  await machines.pass(a.stop());
+  await crashAll();
+  const file = await storage.read('cluster/registry') ?? new Uint8Array();
+  const index = Buffer.from(file).indexOf('index') + 'index'.length;
+  await storage.replace('cluster/registry', file.with(index, file[index] ^ 64));
+  await expect(machines.pass(machines.join('a', { storage })))
+    .rejects.toThrow('cluster/registry in the storage memory is not what a node writes');
+});
+
+it('CLUSTER-C1: a member does not start with another kind of consensus', async () => {
+  const { machines, crashAll } = await started(['a', 'b']);
+  await crashAll();
+  await expect(machines.pass(machines.join('a', alone))).rejects.toMatchObject({
+    code: 'DISTRIBUTION_OPTION_INVALID',
+    message: 'the nodes of this cluster decide by Raft, and this one was given another consensus',
+  });
+});
+
+it('CLUSTER-C1: nor does a node with another kind join', async () => {
+  const { machines } = await started(['a'], alone);
+  await expect(machines.pass(machines.join('b'))).rejects.toMatchObject({
+    code: 'DISTRIBUTION_JOIN_REFUSED',
+    message: 'the nodes of this cluster were given a consensus, such as etcd, and this one none',
+  });
+});
+
+it('CLUSTER-C3: parts that have met by themselves meet when discovery knows more', async () => {
+  const { machines, crashAll } = await started(['a', 'b', 'c', 'd', 'e']);
+  await crashAll();
+  const knownMs = machines.time.clock.monotonicMs() + 3_000;
+  const pairs = [['a', 'b'], ['c', 'd']];
+  const nodes = await machines.pass(Promise.all(pairs.flatMap((pair) => pair.map((id) => {
+    const find = async (): Promise<readonly string[]> =>
+      machines.time.clock.monotonicMs() < knownMs ? pair : pairs.flat();
+    return machines.join(id, { discovery: { name: 'a file', find } });
+  }))));
+  expect(nodes.map(({ start }) => start)).toEqual([2, 2, 2, 2]);
+});
+
+const sentence = (ms: number): unknown => expect.stringMatching(
+  `^no other member of the cluster shop has answered within ${ms} ms; asked: .*; last: .* b\\b`);
+
+it('a member that nobody answers says whom it has asked, at once and in the end', async () => {
+  const { machines, crashAll } = await started(['a', 'b', 'c']);
+  await crashAll();
+  const told: string[] = [];
+  const onWaiting = (reason: string): void => void told.push(reason);
+  const joined = machines.join('a', { discovery: seeds(['b']), joinMs: 7_000, onWaiting });
+  await expect(machines.pass(joined))
+    .rejects.toMatchObject({ code: 'DISTRIBUTION_NO_QUORUM', message: sentence(7_000) });
+  expect(told).toEqual([sentence(3_000), sentence(6_000)]);
+});
+
+it('a member whose hello is refused says why', async () => {
+  const { machines, crashAll } = await started(['a', 'b', 'c']);
+  await crashAll();
+  machines.replace('b');
+  await machines.pass(machines.join('b', { cluster: 'farm', bootstrap: true }));
+  await expect(machines.pass(machines.join('a', { joinMs: 2_000 })))
+    .rejects.toMatchObject({ code: 'DISTRIBUTION_CLUSTER_DIFFERS' });
+});

@@ -1,0 +1,64 @@
+/** The wait of a node that has a cluster until this start of it is a member, and why that fails. */
+import { textOf } from '@ganglion/runtime';
+import { DistributionError } from '../errors.js';
+import { PATIENCE_MS } from './entrance.js';
+import type { ClusterNodeParts } from './node-parts.js';
+
+/** See the file's header. */
+export class Comeback {
+  readonly #parts: ClusterNodeParts;
+  #settle: { resolve(): void; reject(error: unknown): void } | undefined;
+  /** Why the last connection could not be made, and the last that a port refused. */
+  #failure: unknown;
+  #refusal: DistributionError | undefined;
+
+  constructor(parts: ClusterNodeParts) {
+    this.#parts = parts;
+  }
+
+  /** Until `resolve`, `reject` or `endMs`; meanwhile people are told why it takes long. */
+  async wait(endMs: number): Promise<void> {
+    const { clock, timers, joinMs, onWaiting } = this.#parts.options;
+    const tell = (waitedMs: number): void => {
+      onWaiting(this.#lateness(waitedMs).message);
+      telling = timers.after(waitedMs, () => tell(2 * waitedMs));
+    };
+    let telling = timers.after(PATIENCE_MS, () => tell(PATIENCE_MS));
+    const leftMs = Math.max(0, endMs - clock.monotonicMs());
+    const limit = timers.after(leftMs, () => this.reject(this.#lateness(joinMs)));
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.#settle = { resolve, reject };
+      });
+    } finally {
+      limit.cancel();
+      telling.cancel();
+    }
+  }
+
+  resolve(): void {
+    this.#settle?.resolve();
+  }
+
+  reject(error: unknown): void {
+    this.#settle?.reject(error);
+  }
+
+  /** No connection could be made. That ends nothing: in an upgrade, other members may answer. */
+  failed(error: unknown): void {
+    this.#failure = error;
+    const cause = error instanceof Error ? error.cause : undefined;
+    if (cause instanceof DistributionError)
+      this.#refusal = new DistributionError(cause.code, textOf(error));
+  }
+
+  #lateness(waitedMs: number): DistributionError {
+    const { options: { id, cluster }, swim, seedList } = this.#parts;
+    if (this.#refusal !== undefined) return this.#refusal;
+    const last = this.#failure === undefined ? '' : `; last: ${textOf(this.#failure)}`;
+    return new DistributionError('DISTRIBUTION_NO_QUORUM', swim.activeCount > 1
+      ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join`
+      : `no other member of the cluster ${cluster} has answered within ${waitedMs} ms; ` +
+        `asked: ${seedList.account}${last}`);
+  }
+}

@@ -1,0 +1,22 @@
+import { setImmediate as eventLoopTurn } from 'node:timers/promises';
+import { expect, it } from 'vitest';
+import type { Caller } from './gateway.js';
+import type { GroupView } from './group-view.js';
+import { Reads } from './reads.js';
+
+it.each([
+  [7, 'read'], [6, 'its revision is 6, and has been 7'], [0, 'its revision is 0, and has been 7'],
+])('CONSENSUS-3: a read of a group at revision 7, of which etcd says %i', async (said, outcome) => {
+  const outcomes: string[] = [];
+  const body = { kvs: said === 0 ? [] : [{ mod_revision: String(said) }] };
+  const reads = new Reads({
+    prefix: '/g',
+    max: 1,
+    gateway: { call: async () => ({ kind: 'done', body }) } as Caller,
+    view: { group: { revision: 7 } } as GroupView,
+    failed: ({ message }) => outcomes.push(message),
+  });
+  void reads.read().then(() => outcomes.push('read'));
+  await eventLoopTurn();
+  expect(outcomes).toEqual([outcome]);
+});

@@ -190,7 +190,7 @@ function undoBetween(walk: Walk, from: number, to: number): void {
       const upstream = found.get(group.result.id);
       if (upstream !== undefined && active.has(group.result.id)) {
         if ('again' in group) undoCheckpoint(group, walk, upstream);
-        else undoDefined(group, walk, upstream);
+        else undoDefined(withoutCaptures(group, walk), walk, upstream);
       }
       index = group.from; // and on with what was recorded before it
       continue;
@@ -224,6 +224,18 @@ function undoCheckpoint({ again }: Checkpoint, walk: Walk, upstream: Tensor): vo
   spread(walk, first, end);
   walk.flow(id, upstream);
   undoBetween(walk, first, end);
+}
+
+/** @throws GpuError GPU_NOT_SUPPORTED if it has read what needs a gradient and is no input. */
+function withoutCaptures(group: Defined, { recorded, active }: Walk): Defined {
+  const wholeOf = (id: ValueId): ValueId => recorded.partOf(id)?.of ?? id;
+  const operands = recorded.ops.slice(group.from, group.to).map(operandsOf);
+  const given = group.inputs.map(({ id }) => id);
+  const own = new Set([...given, ...operands.flatMap(({ writes }) => writes)].map(wholeOf));
+  const captured = operands.flatMap(({ reads }) => reads).find((id) =>
+    active.has(wholeOf(id)) && !recorded.isConstant(id) && !own.has(wholeOf(id)));
+  if (captured === undefined) return group;
+  return notSupported(group.name, `value ${captured}, which forward reads: make that an input`);
 }
 
 /** What is read outside a group is its result alone. */

@@ -27,9 +27,10 @@ test('vectors are rounded once, in the order of the contract', () => {
   const sgd = resolveSgdOptions({ learningRate: 0.1, momentum: 0.9, weightDecay: 0.01 });
   expect([...sgdHyper(sgd)]).toEqual([f(0.1), f(0.9), f(0.01), 0]);
   const adamw = resolveAdamwOptions({ learningRate: 0.001 });
+  const [b1, b2] = [f(0.9), f(0.999)];
   expect([...adamwHyper(adamw, 3)]).toEqual([
     f(0.001), f(0.9), f(0.999), f(1e-8), f(0.01),
-    f(1 / (1 - 0.9 * (0.9 * 0.9))), f(1 / Math.sqrt(1 - 0.999 * (0.999 * 0.999))), 0,
+    f(1 / (1 - b1 * (b1 * b1))), f(1 / Math.sqrt(1 - b2 * (b2 * b2))), 0,
   ]);
   expect(adamwHyper(adamw, 1_000_000)[5]).toBe(1);
 });
@@ -59,6 +60,14 @@ test.each([
   [
     () => resolveAdamwOptions({ learningRate: 1, epsilon: 0 }),
     'adamw: epsilon 0 is not a number above 0',
+  ],
+  [
+    () => resolveAdamwOptions({ learningRate: 1, beta2: 0.999_999_99 }),
+    'adamw: beta2 0.99999999 is not in [0, 1) in f32',
+  ],
+  [
+    () => resolveAdamwOptions({ learningRate: 1, epsilon: 1e-50 }),
+    'adamw: epsilon 1e-50 is not a number above 0 in f32',
   ],
   [() => adamwHyper(adamwDefaults, 0), 'step 0 is no integer from 1'],
 ])('%# is refused in one sentence', (run, message) => {

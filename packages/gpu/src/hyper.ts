@@ -2,7 +2,8 @@ import { GpuError } from './errors.js';
 
 /**
  * The numbers of an optimiser step as the vectors that `sgd` and `adamw` read: pure functions of
- * the options and the step, computed in f64 and rounded once to f32.
+ * the options and the step, computed in f64 and rounded once to f32. Limits hold for what the
+ * kernels get, in f32.
  */
 
 export interface SgdOptions {
@@ -84,8 +85,9 @@ export function adamwHyper(options: Required<AdamwOptions>, step: number): Float
     throw new GpuError('GPU_OPTION_INVALID', `step ${step} is no integer from 1`);
   }
   const { learningRate, beta1, beta2, epsilon, weightDecay } = options;
-  const first = 1 / (1 - power(beta1, step));
-  const second = 1 / Math.sqrt(1 - power(beta2, step));
+  // Of the betas that the moments are made with: near 1, rounding changes 1 − beta by much.
+  const first = 1 / (1 - power(Math.fround(beta1), step));
+  const second = 1 / Math.sqrt(1 - power(Math.fround(beta2), step));
   return Float32Array.of(learningRate, beta1, beta2, epsilon, weightDecay, first, second, 0);
 }
 
@@ -114,8 +116,11 @@ function resolve<T extends object>(
   for (const key of Object.keys(ranges) as (keyof T & string)[]) {
     const [text, holds] = ranges[key];
     const value: unknown = resolved[key];
-    if (typeof value === 'number' && Number.isFinite(value) && holds(value)) continue;
-    throw new GpuError('GPU_OPTION_INVALID', `${what}: ${key} ${String(value)} is not ${text}`);
+    const fits = (number: number): boolean => Number.isFinite(number) && holds(number);
+    const fitsAsGiven = typeof value === 'number' && fits(value);
+    if (fitsAsGiven && fits(Math.fround(value))) continue;
+    const message = `${what}: ${key} ${String(value)} is not ${text}`;
+    throw new GpuError('GPU_OPTION_INVALID', fitsAsGiven ? `${message} in f32` : message);
   }
   return resolved;
 }

@@ -192,3 +192,19 @@ describe('refusals', () => {
     );
   });
 });
+
+test('a forward that reads a weight beside its inputs is refused', () => {
+  const tape = createTape();
+  const [w, given] = [tape.parameter([4]), tape.input([])];
+  const gradientWith = (captured: Tensor): unknown => {
+    const plus = defineOperation({
+      name: 'plus',
+      forward: (own, a) => own.add(a, captured),
+      backward: (_, { upstream }) => [upstream],
+    });
+    return tape.gradients({ losses: plus(tape, tape.relu(w)), of: [w] });
+  };
+  for (const harmless of [given, tape.detach(w)]) expect(gradientWith(harmless)).toHaveLength(1);
+  expect(() => gradientWith(w)).toThrow(
+    `plus has no gradient rule for value ${w.id}, which forward reads: make that an input`);
+});

@@ -15,7 +15,10 @@ export interface OperationGradient {
 export interface OperationDefinition {
   /** For messages. */
   readonly name: string;
-  /** Records the operation; returns a result of what it recorded, and keeps no other. */
+  /**
+   * Records the operation; returns a result of what it recorded, and keeps no other. A tensor that
+   * it reads beside its inputs must need no gradient, or `gradients` refuses.
+   */
   forward(tape: Tape, ...inputs: readonly Tensor[]): Tensor;
   /**
    * Records the gradients by the inputs, in their order: of the shape of an input whose rows are

@@ -147,7 +147,7 @@ function checkFit(segments: readonly Segment[], input: Tensor): void {
           formatShape(found),
       );
     }
-    const dtype = index === 0 ? input.dtype : 'f32';
+    const dtype = index === 0 ? input.dtype : segments[index - 1]?.outputDtype ?? 'f32';
     if (segment.inputDtype !== dtype) {
       const message = `segment ${index} takes ${segment.inputDtype}, it is given ${dtype}`;
       throw new GpuError('GPU_DTYPE_MISMATCH', message);

@@ -53,6 +53,8 @@ export interface Segment {
   readonly inputShape: Shape;
   readonly inputDtype: DType;
   readonly outputShape: Shape;
+  /** @default 'f32' */
+  readonly outputDtype?: DType;
   readonly parameters: readonly SegmentParameter[];
   readonly input: ValueId;
   readonly output: ValueId;
@@ -153,14 +155,7 @@ export function recordSegment(recording: SegmentRecording): Segment {
     viewGradient: (gradient, view, shape) => tape.viewGradient(gradient, view, shape),
   };
   const output = build(builder, input);
-  const [rows, ...outputShape] = output.shape;
-  if (rows !== 1 || output.id === input.id) {
-    throw new GpuError(
-      'GPU_PROGRAM_INVALID',
-      `segment output ${formatShape(output.shape)}: it is computed of the input, and its ` +
-        'first axis is the batch',
-    );
-  }
+  const gives = outputOf(input, output);
   const fixed = new Set(parameters.map(({ value }) => value));
   const { values, ops: recorded } = tape.program();
   const ops = recorded.map((op) => {
@@ -178,9 +173,21 @@ export function recordSegment(recording: SegmentRecording): Segment {
     return { kind: 'dropout', a, out, rate } as const;
   });
   if (fixed.has(output.id)) refuse('its output', 'it depends on parameters alone');
-  const shapes = { inputShape: [...inputShape], inputDtype, outputShape };
+  const shapes = { inputShape: [...inputShape], inputDtype, ...gives };
   const segment = { ...shapes, parameters, input: input.id, output: output.id, ops };
   return checkpoint ? { ...segment, checkpoint } : segment;
+}
+
+function outputOf(input: Tensor, output: Tensor): Pick<Segment, 'outputShape' | 'outputDtype'> {
+  const [rows, ...outputShape] = output.shape;
+  if (rows !== 1 || output.id === input.id) {
+    throw new GpuError(
+      'GPU_PROGRAM_INVALID',
+      `segment output ${formatShape(output.shape)}: it is computed of the input, and its ` +
+        'first axis is the batch',
+    );
+  }
+  return output.dtype === 'f32' ? { outputShape } : { outputShape, outputDtype: output.dtype };
 }
 
 /**

@@ -117,3 +117,9 @@ test('a tuple without or with equal names is refused', () => {
     expect.objectContaining({ message: 'backend name cpu is taken or reserved' }),
   );
 });
+
+test('a set that is closed opens no backend', () => {
+  const set = backends(cpu())(components());
+  set.close();
+  expect(() => set.selectBackend('cpu')).toThrow('cpu: its set of backends is closed');
+});

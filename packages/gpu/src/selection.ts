@@ -53,6 +53,7 @@ function createSet<const F extends readonly BackendFactory[]>(
   components: BackendComponents,
 ): BackendSet<F> {
   const made = new Map<string, Backend>();
+  let isClosed = false;
   const select = (name: string): Backend => {
     if (name === 'auto') return selectFirst();
     const existing = made.get(name);
@@ -62,6 +63,7 @@ function createSet<const F extends readonly BackendFactory[]>(
       const known = factories.map(({ backendName }) => backendName).join(', ');
       throw new GpuError('GPU_BACKEND_UNKNOWN', `no backend ${name}, there are ${known}`);
     }
+    if (isClosed) throw new GpuError('GPU_STALE_SLOT', `${name}: its set of backends is closed`);
     const backend = factory(components);
     made.set(name, backend);
     return backend;
@@ -84,6 +86,7 @@ function createSet<const F extends readonly BackendFactory[]>(
     selectBackend: select as BackendSet<F>['selectBackend'],
     matmul: (name) => select(name).matmul,
     close: () => {
+      isClosed = true;
       for (const backend of made.values()) backend.close();
     },
   };

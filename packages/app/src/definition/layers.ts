@@ -1,6 +1,7 @@
 /**
  * Layers: what a model is made of. A layer is a description and a function that records its
- * operations for one sample; its weights live in the run's store, never in the layer.
+ * operations for one sample; its weights live in the run's store, never in the layer. So one
+ * that stands twice in a model has two sets of weights; `of` is what shares them.
  */
 import type { SegmentBuilder, Tensor } from '@ganglion/gpu';
 
@@ -42,6 +43,8 @@ export interface Layer {
   /** Part of the definition's hash, besides the recorded operations. */
   readonly description: Plain;
   readonly parameters: readonly ParameterDefinition[];
+  /** Layers that it is made of, whose parameters are its own in their order. @default none */
+  readonly parts?: readonly Layer[];
   /** Whether gradients compute the layer again instead of keeping its insides. @default false */
   readonly checkpoint?: boolean;
   /** Records the operations on `input` (rows, …sample); declares exactly `parameters`. */
@@ -58,12 +61,16 @@ export interface Model {
 export const MAX_LAYERS = 256;
 
 /** @throws AppError APP_OPTION_INVALID for no layer, too many, or what is none. */
-export function sequential(...layers: readonly Layer[]): Model {
-  requireInteger('layers of sequential', layers.length, { min: 1, max: MAX_LAYERS });
+export function requireLayers(owner: string, layers: readonly Layer[]): void {
+  requireInteger(`layers of ${owner}`, layers.length, { min: 1, max: MAX_LAYERS });
   const wrong = layers.findIndex((layer) => typeof layer?.build !== 'function');
-  if (wrong >= 0) {
-    const message = `argument ${wrong} of sequential is no layer, such as relu() gives`;
-    throw new AppError('APP_OPTION_INVALID', message);
-  }
+  if (wrong < 0) return;
+  const message = `argument ${wrong} of ${owner} is no layer, such as relu() gives`;
+  throw new AppError('APP_OPTION_INVALID', message);
+}
+
+/** @throws AppError as `requireLayers` */
+export function sequential(...layers: readonly Layer[]): Model {
+  requireLayers('sequential', layers);
   return Object.freeze({ kind: 'sequential', layers: Object.freeze([...layers]) });
 }

@@ -40,7 +40,7 @@ export function recordNetwork(definition: TrainingDefinition): Network {
   for (const [index, layer] of layers.entries()) {
     const segment = recordLayer(layer, names[index] ?? '', input);
     segments.push(segment);
-    input = { shape: segment.outputShape, elements: 'f32' };
+    input = { shape: segment.outputShape, elements: segment.outputDtype === 'i32' ? 'i32' : 'f32' };
   }
   const needed = [...labelShape, classes].join(', ');
   if (input.shape.join(', ') !== needed) {
@@ -61,21 +61,25 @@ export interface LayerInput {
 function numberParameters(layers: readonly Layer[]): Pick<Network, 'parameters' | 'shared'> {
   const parameters: NetworkParameter[] = [];
   const shared: number[][] = [];
+  /** By a layer's parameters, for `checkpoint` makes another layer with the same. */
+  const firstNumbers = new Map<Layer['parameters'], readonly number[]>();
+  const note = (layer: Layer, numbers: readonly number[]): void => {
+    if (!firstNumbers.has(layer.parameters)) firstNumbers.set(layer.parameters, numbers);
+    const rest = [...numbers];
+    for (const part of layer.parts ?? []) note(part, rest.splice(0, part.parameters.length));
+  };
   for (const [index, layer] of layers.entries()) {
     shared.push(layer.parameters.map((parameter) => {
       const { of } = parameter;
       if (of === undefined) return parameters.push(describeParameter(parameter, index)) - 1;
       const place = of.layer.parameters.findIndex(({ name }) => name === of.name);
-      // `checkpoint` makes another layer with the same parameters.
-      const owner = layers.includes(of.layer)
-        ? layers.indexOf(of.layer)
-        : layers.findIndex((other) => other.parameters === of.layer.parameters);
-      const number = shared[owner]?.[place];
+      const number = firstNumbers.get(of.layer.parameters)?.[place];
       if (number !== undefined) return number;
       const message = `layer ${nameOfLayer(layer, index)} shares ${of.name} of a layer that is ` +
         'not before it in the model';
       throw new AppError('APP_DEFINITION_INVALID', message);
     }));
+    note(layer, shared[index] ?? []);
   }
   return { parameters, shared };
 }

@@ -2,6 +2,7 @@ import { element, expression } from '@ganglion/gpu';
 import type { SegmentBuilder, Tensor } from '@ganglion/gpu';
 
 import type { Layer } from '../definition/layers.js';
+import { refuseUnknownKeys } from '../options.js';
 
 /** Functions of every number of a sample, or of its rows. */
 
@@ -40,7 +41,9 @@ export function silu(): Layer {
 }
 
 /** Shares of each row of a sample, which add up to 1: e^x / Σ e^x; or their logarithms. */
-export function softmax({ log = false }: { readonly log?: boolean } = {}): Layer {
+export function softmax(options: { readonly log?: boolean } = {}): Layer {
+  refuseUnknownKeys('softmax', options, ['log']);
+  const { log = false } = options;
   return Object.freeze({
     kind: 'softmax',
     description: { log },

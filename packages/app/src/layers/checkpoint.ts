@@ -1,3 +1,4 @@
+import { requireLayers } from '../definition/layers.js';
 import type { Layer } from '../definition/layers.js';
 
 /**
@@ -6,5 +7,6 @@ import type { Layer } from '../definition/layers.js';
  * with sublinear memory cost"). It is worth most around a `residual` of several layers.
  */
 export function checkpoint(layer: Layer): Layer {
+  requireLayers('checkpoint', [layer]);
   return Object.freeze({ ...layer, checkpoint: true });
 }

@@ -140,9 +140,9 @@ function pool(kind: string, options: PoolOptions, of: Pool): Layer {
 }
 
 function pairOf(what: string, pair: Pair, min: number): readonly [number, number] {
-  const both = typeof pair === 'number' ? ([pair, pair] as const) : pair;
+  const both = typeof pair === 'object' && pair?.length === 2 ? pair : [pair, pair];
   for (const count of both) requireInteger(what, count, { min, max: WINDOW_MAX });
-  return both;
+  return both as readonly [number, number]; // just checked
 }
 
 /** @throws AppError APP_SHAPE_MISMATCH unless samples are images of so many channels. */

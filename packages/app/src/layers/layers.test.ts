@@ -16,9 +16,11 @@ import type { RunPlan } from '../store/run-plan.js';
 import { referenceRun } from '../testing/reference-run.js';
 import { gelu, relu, silu, softmax, tanh } from './activations.js';
 import { causalAttention, selfAttention } from './attention.js';
+import { checkpoint } from './checkpoint.js';
 import { dropout } from './dropout.js';
 import { embedding } from './embedding.js';
 import { gpt } from './gpt.js';
+import { conv2d, reshape } from './image.js';
 import { linear, unembedding } from './linear.js';
 import { layerNorm, rmsNorm } from './normalization.js';
 import { residual } from './residual.js';
@@ -125,8 +127,9 @@ describe('layers', () => {
 
   it('KERNELS-A1: a GPT with checkpoints has the same bits and hash, in less memory', async () => {
     const sizes = { vocabulary: 4, context: 6, layers: 3, heads: 2, size: 16, dropout: 0.1 };
-    const [plain, again] = [false, true].map((checkpoint) =>
-      overText(() => gpt({ ...sizes, checkpoint }))) as [TrainingDefinition, TrainingDefinition];
+    const [plain, again] = [false, true].map((isCheckpointed) =>
+      overText(() => gpt({ ...sizes, checkpoint: isCheckpointed }))) as
+      [TrainingDefinition, TrainingDefinition];
     const runs = await Promise.all([plain, again].map((definition) =>
       referenceRun({ definition, kernels: 2, steps: 4 })));
     expect(runs[1]).toEqual(runs[0]);
@@ -153,6 +156,23 @@ describe('layers', () => {
 
   const table = embedding({ count: 4, size: 8 });
 
+  it('indices may be reshaped before their embedding', async () => {
+    const definition =
+      overText(() => sequential(reshape(2, 3), table, reshape(6, 8), linear(8, 4)));
+    const { losses } = await referenceRun({ definition, kernels: 1, steps: 60 });
+    expect(losses.at(-1)).toBeLessThan(0.1);
+  });
+
+  it('a weight inside a residual can be shared, and a checkpoint there counts', () => {
+    const owner = linear(6, 6);
+    const parameters = owner.parameters.map((own) =>
+      ({ ...own, of: { layer: owner, name: own.name } }));
+    const { shared, segments } = recordNetwork(overNumbers(
+      residual(layerNorm(6), checkpoint(owner)), { ...owner, parameters }, linear(6, 3)));
+    expect(shared).toEqual([[0, 1, 2, 3], [2, 3], [4, 5]]);
+    expect(segments[0]?.checkpoint).toBe(true);
+  });
+
   it.each<[string, () => Model, string]>([
     ['samples of numbers for an embedding', () => sequential(linear(6, 6), table),
       'layer linear-0: matmul: a is i32, needed is f32'],
@@ -164,7 +184,9 @@ describe('layers', () => {
     ['one row for all labels', () => sequential(table, linear(8, 5)),
       'the data have 4 classes: its last layer must give (6, 4)'],
     ['a residual sum of another width', () => sequential(table, residual(linear(8, 4))),
-      'layer residual-1: add: (1, 6, 4) is added to (1, 6, 8)'],
+      'layer residual-1: residual is given samples of shape (6, 8), its layers give (6, 4)'],
+    ['one that could be broadcast', () => sequential(table, residual(linear(8, 1))),
+      'its layers give (6, 1)'],
     ['a table of another model',
       () => sequential(embedding({ count: 4, size: 8 }), unembedding(table)),
       'layer unembedding-1 shares table of a layer that is not before it in the model'],
@@ -182,6 +204,10 @@ describe('layers', () => {
       'count of embedding is 0, it must be an integer from 1'],
     [() => unembedding(relu()), 'unembedding of relu, it has no table'],
     [() => residual(), 'layers of residual is 0, it must be an integer from 1'],
+    [() => residual(relu as never), 'argument 0 of residual is no layer'],
+    [() => softmax({ axis: 0 } as object), 'softmax has no option axis'],
+    [() => conv2d(1, 1, {} as never), 'size of conv2d is undefined, it must be an integer'],
+    [() => rmsNorm(4, { epsilon: -1 }), 'epsilon of rmsNorm is -1, it must be a number from 0'],
     [() => layerNorm(4, { bias: true, eps: 1 } as object), 'layerNorm has no option eps'],
     [() => gpt({ vocabulary: 4, context: 6, layers: 0, heads: 2, size: 8 }),
       'layers of gpt is 0, it must be an integer from 1 to 64'],

@@ -2,6 +2,7 @@ import { element, expression } from '@ganglion/gpu';
 import type { SegmentBuilder, Tensor } from '@ganglion/gpu';
 
 import type { Layer, ParameterDefinition } from '../definition/layers.js';
+import { AppError } from '../errors.js';
 import { refuseUnknownKeys, requireInteger } from '../options.js';
 import { FEATURES_MAX, requireLast } from './linear.js';
 
@@ -46,6 +47,10 @@ interface Norm {
 
 function norm(kind: string, size: number, { centered, bias, epsilon }: Norm): Layer {
   requireInteger(`size of ${kind}`, size, { min: 1, max: FEATURES_MAX });
+  if (!(Number.isFinite(epsilon) && epsilon >= 0)) {
+    const message = `epsilon of ${kind} is ${String(epsilon)}, it must be a number from 0`;
+    throw new AppError('APP_OPTION_INVALID', message);
+  }
   const parameters: readonly ParameterDefinition[] = [
     { name: 'scale', shape: [size], initialiser: { kind: 'ones' } },
     ...(bias ? [{ name: 'bias', shape: [size], initialiser: { kind: 'zeros' } as const }] : []),

@@ -5,7 +5,7 @@
  */
 import { pathToFileURL } from 'node:url';
 import { inRoot } from './bootstrap/paths.mjs';
-import { readIntegers } from './command/options.mjs';
+import { fail, MISUSED, readIntegers } from './command/options.mjs';
 
 const USAGE = `npm run simulate -- [--seed N] [--seeds N] [--nodes N] [--voters N] [--minutes N]
   --seed N      the first seed; default 1
@@ -20,6 +20,7 @@ const RANGES = {
 const DEFAULTS = { seed: 1, seeds: 1, nodes: 5, voters: 7, minutes: 10 };
 
 const options = readIntegers(USAGE, RANGES, DEFAULTS);
+if (options.voters % 2 === 0) fail(`--voters is ${options.voters}, must be 1, 3, 5 or 7`, MISUSED);
 
 const module = inRoot('packages/actors/dist/testing/index.js');
 const { simulateActors } = await import(pathToFileURL(module).href);

@@ -47,7 +47,7 @@ export function readIntegers(usage, ranges, defaults) {
   const known = Object.fromEntries(Object.keys(ranges).map((name) => [name, { type: 'string' }]));
   const given = readOptions(usage, known);
   return Object.fromEntries(Object.entries(ranges).map(([name, [min, max]]) => {
-    const value = Number(given[name] ?? defaults[name]);
+    const value = given[name] === '' ? Number.NaN : Number(given[name] ?? defaults[name]);
     const isFine = Number.isInteger(value) && value >= min && value <= max;
     if (!isFine) fail(`--${name} is ${given[name]}, must be an integer ${min} to ${max}`, MISUSED);
     return [name, value];

@@ -2,8 +2,13 @@
  * What the leader does for the cluster: it proposes the removal of members that stay silent
  * (CLUSTER-C5), and has a few of them be the log's group, in which others take the places of those
  * that went (CLUSTER-C2). What it does not finish, the next leader sees and does.
+ *
+ * CARETAKER-1: a new leader removes nobody for as long as a suspicion lasts at least. After a time
+ *   without a majority, those who meet first would else remove whom they had yet to hear again.
  */
 import type { Consensus, MemberChange } from '../contract.js';
+import type { SwimTimings } from '../membership/options.js';
+import { suspicionTimeoutMs } from '../membership/scales.js';
 import type { RegisteredNode, Registry, RegistryCommand } from './registry.js';
 
 export interface CaretakerParts {
@@ -19,6 +24,7 @@ export interface CaretakerParts {
   /** Whether gossip knows this very start of the node. */
   readonly isMet: (node: RegisteredNode) => boolean;
   readonly unmetMs: number;
+  readonly timings: Pick<SwimTimings, 'suspicionFactor' | 'probeIntervalMs'>;
   /** Of the group; the other nodes are observers. */
   readonly votersMax: number;
 }
@@ -28,6 +34,8 @@ export class Caretaker {
   readonly #parts: CaretakerParts;
   /** Since when this leader waits for members that nobody has met, by their boot. */
   #unmet = new Map<string, number>();
+  /** From when on this leader removes members. */
+  #removesMs: number | undefined;
   #isBusy = false;
 
   constructor(parts: CaretakerParts) {
@@ -36,15 +44,18 @@ export class Caretaker {
 
   /** Begins what there is to do, if this node leads. */
   tick(nowMs: number): void {
-    const { consensus, propose, isCurrent } = this.#parts;
+    const { consensus, registry, propose, isCurrent, timings } = this.#parts;
     if (consensus.status().role !== 'leader') {
       this.#unmet.clear();
+      this.#removesMs = undefined;
       return;
     }
+    this.#removesMs ??=
+      nowMs + suspicionTimeoutMs(timings.suspicionFactor, registry.size, timings.probeIntervalMs);
     const silent = this.#silent(nowMs);
     if (this.#isBusy || !isCurrent()) return;
     const change = this.#change();
-    if (silent !== undefined) {
+    if (silent !== undefined && nowMs >= this.#removesMs) {
       this.#do(consensus.read().then(async () => {
         // Who was frozen itself has led until now, and may have found a message meanwhile.
         const { id, boot } = silent;

@@ -85,15 +85,13 @@ export class ClusterNode implements Cluster {
       fail: (reason) => this.#fail(reason),
     });
     this.#caretaker = new Caretaker({
-      consensus,
+      ...options, consensus,
       registry: log.registry,
       isCurrent: () => log.index >= consensus.status().committedIndex,
       propose: (command) => consensus.propose(encodeCommand(command)),
       isAlive: (id) => this.#roll.isAlive(id),
       isDue: ({ boot }) => this.#due.has(boot),
       isMet: (node) => isMet(node, swim.member(node.id)),
-      unmetMs: options.unmetMs,
-      votersMax: options.votersMax,
     });
   }
 

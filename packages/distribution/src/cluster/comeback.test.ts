@@ -97,11 +97,27 @@ it('a member that nobody answers says whom it has asked, at once and in the end'
   expect(told).toEqual([sentence(3_000), sentence(6_000)]);
 });
 
-it('a member whose hello is refused says why', async () => {
+it.each([
+  [false, 'DISTRIBUTION_CLUSTER_DIFFERS'], [true, 'DISTRIBUTION_NO_QUORUM'],
+])('a member whose hello is refused says why, unless that is past: %s', async (isPast, code) => {
   const { machines, crashAll } = await started(['a', 'b', 'c']);
   await crashAll();
   machines.replace('b');
   await machines.pass(machines.join('b', { cluster: 'farm', bootstrap: true }));
-  await expect(machines.pass(machines.join('a', { joinMs: 2_000 })))
-    .rejects.toMatchObject({ code: 'DISTRIBUTION_CLUSTER_DIFFERS' });
+  const joined = machines.join('a', { joinMs: 20_000 });
+  await machines.time.run(5_000);
+  if (isPast) await machines.crash('b');
+  await expect(machines.pass(joined)).rejects.toMatchObject({ code });
+});
+
+it('CARETAKER-1: nobody is removed when a partition of all from all heals', async () => {
+  const ids = ['a', 'b', 'c', 'd', 'e'];
+  const { machines } = await started(ids);
+  for (let round = 0; round < 6; round += 1) {
+    for (const from of ids) for (const to of ids) if (from !== to) machines.network.cut(from, to);
+    await machines.time.run(20_000 + 130 * round);
+    machines.network.heal();
+    await machines.time.run(10_000);
+  }
+  expect(machines.events.filter(({ kind }) => kind === 'removed')).toEqual([]);
 });

@@ -10,7 +10,7 @@ export class Comeback {
   #settle: { resolve(): void; reject(error: unknown): void } | undefined;
   /** Why the last connection could not be made, and the last that a port refused. */
   #failure: unknown;
-  #refusal: DistributionError | undefined;
+  #refusal: { readonly error: DistributionError; readonly atMs: number } | undefined;
 
   constructor(parts: ClusterNodeParts) {
     this.#parts = parts;
@@ -48,13 +48,16 @@ export class Comeback {
   failed(error: unknown): void {
     this.#failure = error;
     const cause = error instanceof Error ? error.cause : undefined;
-    if (cause instanceof DistributionError)
-      this.#refusal = new DistributionError(cause.code, textOf(error));
+    if (!(cause instanceof DistributionError)) return;
+    const atMs = this.#parts.options.clock.monotonicMs();
+    this.#refusal = { error: new DistributionError(cause.code, textOf(error)), atMs };
   }
 
   #lateness(waitedMs: number): DistributionError {
-    const { options: { id, cluster }, swim, seedList } = this.#parts;
-    if (this.#refusal !== undefined) return this.#refusal;
+    const { options: { id, cluster, clock }, swim, seedList } = this.#parts;
+    // One that has not come again in the second half of the wait is not what it was for.
+    const refusal = this.#refusal;
+    if (refusal && clock.monotonicMs() - refusal.atMs < waitedMs / 2) return refusal.error;
     const last = this.#failure === undefined ? '' : `; last: ${textOf(this.#failure)}`;
     return new DistributionError('DISTRIBUTION_NO_QUORUM', swim.activeCount > 1
       ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join`

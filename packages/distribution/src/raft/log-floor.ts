@@ -3,8 +3,9 @@
  * has torn; only another file can tell the two apart.
  *
  * LOG-FLOOR-1: the floor is never above what is on stable storage. It is raised when the group's
- *   members change, before that is acknowledged, and when the member stops. So a founder does not
- *   take itself for alone again. After a crash, a cut of what came since is not seen.
+ *   members change, before that is acknowledged, when a snapshot begins another log, and when the
+ *   member stops. So a founder does not take itself for alone again. After a crash, a cut of what
+ *   came since is not seen.
  */
 import type { Storage } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';

@@ -4,6 +4,7 @@ import type { Storage } from '@ganglion/runtime/contract';
 import { SimulatedDisk, virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 import { FailingStorage, PowerFailure } from '../fixtures/failing-storage.js';
+import { unsealCounts } from '../sealed.js';
 import type { Entry, Ready, StoredState } from './contract.js';
 import { RaftStore } from './raft-store.js';
 
@@ -208,4 +209,16 @@ it.each([
   await log.truncate(length - 1);
   await log.close();
   await expect(open(storage)).rejects.toThrow(`raft/log-0 has ${length - 1} of the ${length} `);
+});
+
+it('LOG-FLOOR-1: a change of members during a snapshot is under the new log\'s floor', async () => {
+  const storage = memoryStorage();
+  const change: Entry = { index: 5, term: 1, kind: 'configuration', configuration };
+  const store: RaftStore = await RaftStore.open({
+    storage, name: 'raft', founders: FOUNDERS,
+    beforeSnapshot: () => store.save(readyWith({ entries: [change] })),
+  });
+  for (const step of STEPS.slice(0, 2)) await step(store);
+  await store.compact({ index: 4, term: 1, configuration, data: data('up to 4') });
+  expect(unsealCounts(await storage.read('raft/floor') ?? new Uint8Array())).toEqual([1, 2]);
 });

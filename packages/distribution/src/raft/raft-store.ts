@@ -68,6 +68,7 @@ export class RaftStore {
   #compaction: Promise<void> | undefined;
   /** Of entries since the compaction began. */
   #aheadBytes = 0;
+  #raised: Promise<void> = Promise.resolve();
   #generation: number;
   #hardState: HardState;
   #snapshot: Snapshot;
@@ -144,10 +145,9 @@ export class RaftStore {
     }
     this.#note({ hardState, entries });
     const written = this.#write(this.#log, { hardState, entries });
-    const floor = entries.some(({ kind }) => kind === 'configuration') ? this.#end : undefined;
     if (this.#nextLog === undefined) await written;
     else await Promise.all([written, this.#write(this.#nextLog, { hardState, entries })]);
-    if (floor !== undefined) await raiseFloor(this.#storage, this.#name, floor);
+    if (entries.some(({ kind }) => kind === 'configuration')) await this.#raiseFloor();
   }
 
   /**
@@ -166,15 +166,23 @@ export class RaftStore {
   }
 
   async close(): Promise<void> {
-    const end = this.#end;
-    const synced = this.#log.sync();
     // A disk that has failed or is full keeps the floor that it has.
-    await Promise.allSettled([synced.then(() => raiseFloor(this.#storage, this.#name, end))]);
+    await Promise.allSettled([this.#raiseFloor()]);
     await Promise.all([this.#log.close(), this.#nextLog?.close()]);
   }
 
   get #end(): LogPlace {
     return { generation: this.#generation, records: this.#log.length };
+  }
+
+  /** To the present end of the log that counts, one raise after the other. */
+  #raiseFloor(): Promise<void> {
+    this.#raised = this.#raised.then(async () => {
+      const end = this.#end;
+      await this.#log.sync();
+      return raiseFloor(this.#storage, this.#name, end);
+    });
+    return this.#raised;
   }
 
   #note({ hardState, entries }: StoredRecord): void {
@@ -210,6 +218,7 @@ export class RaftStore {
     this.#nextLog = undefined;
     this.#generation = generation;
     await old.close();
+    await this.#raiseFloor();
     await this.#removeOthers();
   }
 

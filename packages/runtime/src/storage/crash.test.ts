@@ -7,7 +7,7 @@ import { seededRandom } from '../random.js';
 import { directFile } from './direct-file.js';
 import type { Files, OpenMode } from './files.js';
 import type { OpenFile } from './open-file.js';
-import { RECORD_HEADER_BYTES, writeRecord } from './log-format.js';
+import { LOG_HEADER_BYTES, RECORD_HEADER_BYTES, writeRecord } from './log-format.js';
 import { storageOn } from './node-storage.js';
 
 const SECTOR_BYTES = 16;
@@ -365,11 +365,32 @@ describe('a crash at any call', () => {
     await first.close();
     const file = await disk.open('/root/log', 'update');
     const record = new Uint8Array(RECORD_HEADER_BYTES + NEW.length);
-    writeRecord(record, bytes(NEW), { index: 1, batchStart: 1 });
+    const header = Buffer.alloc(LOG_HEADER_BYTES);
+    await file.read(header, 0);
+    writeRecord(record, bytes(NEW), { salt: header.readUInt32LE(8), index: 1, batchStart: 1 });
     await file.write(record, await file.size());
     expect(await records(await open())).toEqual([OLD, NEW]);
     disk.restart(seededRandom(1));
     expect(await records(await open())).toEqual([OLD, NEW]);
+  });
+
+  it('a reader whom a truncate overtakes ends, and finds nothing corrupt', async () => {
+    const disk = new ForgetfulDisk();
+    const open = disk.open.bind(disk);
+    let beforeRead: (() => Promise<void>) | undefined;
+    disk.open = async (...how) => {
+      const file = await open(...how);
+      const read: typeof file.read = async (...what) => {
+        await beforeRead?.();
+        return file.read(...what);
+      };
+      return { ...file, read };
+    };
+    const log = await storageOn(disk, { root: '/root' }).openLog('log');
+    log.append(bytes(OLD));
+    await log.sync();
+    beforeRead = () => log.truncate(0);
+    expect(await records(log)).toEqual([]);
   });
 
   it('LOG: truncate is durable once it resolved, and nothing dropped comes back', async () => {

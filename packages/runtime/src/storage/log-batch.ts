@@ -15,10 +15,10 @@ export class LogBatch {
     return this.#size;
   }
 
-  /** Copies the payload. @param index of the record in its log */
-  add(payload: Uint8Array, index: number): void {
+  /** Copies the payload. @param index of the record in its log, which has this salt */
+  add(payload: Uint8Array, index: number, salt: number): void {
     this.#reserve(RECORD_HEADER_BYTES + payload.length);
-    const place = { index, batchStart: index - this.offsets.length };
+    const place = { salt, index, batchStart: index - this.offsets.length };
     this.offsets.push(this.#size);
     this.#size += writeRecord(this.#buffer.subarray(this.#size), payload, place);
   }

@@ -1,10 +1,13 @@
 import { describe, expect, it } from 'vitest';
 
 import { crc32c } from './crc32c.js';
-import { LOG_MAGIC, RECORD_HEADER_BYTES, scanLog, writeRecord } from './log-format.js';
+import {
+  LOG_HEADER_BYTES, logHeader, RECORD_HEADER_BYTES, scanLog, writeRecord,
+} from './log-format.js';
 import type { ByteSource } from './log-format.js';
 
 const RECORD = 'a record of 23 bytes ..';
+const salt = 0xc0ff_ee01;
 
 function sourceOf(bytes: Uint8Array): ByteSource {
   return {
@@ -18,14 +21,14 @@ function logOf(...batches: number[]): { bytes: Uint8Array; offsets: number[] } {
   const payload = new TextEncoder().encode(RECORD);
   const recordBytes = RECORD_HEADER_BYTES + payload.length;
   const count = batches.reduce((sum, size) => sum + size, 0);
-  const bytes = new Uint8Array(LOG_MAGIC.length + count * recordBytes);
-  bytes.set(LOG_MAGIC);
+  const bytes = new Uint8Array(LOG_HEADER_BYTES + count * recordBytes);
+  bytes.set(logHeader(salt));
   const offsets: number[] = [];
   let batchStart = 0;
   for (const size of batches) {
     for (let index = batchStart; index < batchStart + size; index += 1) {
-      const offset = LOG_MAGIC.length + index * recordBytes;
-      writeRecord(bytes.subarray(offset), payload, { index, batchStart });
+      const offset = LOG_HEADER_BYTES + index * recordBytes;
+      writeRecord(bytes.subarray(offset), payload, { salt, index, batchStart });
       offsets.push(offset);
     }
     batchStart += size;
@@ -62,16 +65,17 @@ describe('crc32c', () => {
 describe('scanLog', () => {
   it('finds every record of a whole log', async () => {
     const { bytes, offsets } = logOf(2, 1, 3);
-    expect(await scanLog('log', sourceOf(bytes))).toEqual({ offsets, endOffset: bytes.length });
+    expect(await scanLog('log', sourceOf(bytes)))
+      .toEqual({ salt, offsets, endOffset: bytes.length });
   });
 
   it('takes a log that was cut at any byte as its whole records', async () => {
     const { bytes, offsets } = logOf(2, 1, 3);
-    for (let size = LOG_MAGIC.length; size < bytes.length; size += 1) {
+    for (let size = LOG_HEADER_BYTES; size < bytes.length; size += 1) {
       const ends = [...offsets.slice(1), bytes.length].filter((end) => end <= size);
       const contents = await scanLog('log', sourceOf(bytes.subarray(0, size)));
       expect(contents).toEqual({
-        offsets: offsets.slice(0, ends.length), endOffset: ends.at(-1) ?? LOG_MAGIC.length,
+        salt, offsets: offsets.slice(0, ends.length), endOffset: ends.at(-1) ?? LOG_HEADER_BYTES,
       });
     }
   });
@@ -87,7 +91,7 @@ describe('scanLog', () => {
 
   it('RUNTIME_LOG_CORRUPT: refuses damage to any byte that was synced', async () => {
     const { bytes, offsets } = logOf(2, 1, 3);
-    for (let at = LOG_MAGIC.length; at < (offsets[3] ?? 0); at += 1) {
+    for (let at = LOG_HEADER_BYTES; at < (offsets[3] ?? 0); at += 1) {
       const record = offsets.findLastIndex((offset) => offset <= at);
       await expect(scanLog('log', sourceOf(damaged(bytes, at)))).rejects.toMatchObject({
         code: 'RUNTIME_LOG_CORRUPT',
@@ -99,14 +103,14 @@ describe('scanLog', () => {
 
   it('RUNTIME_LOG_CORRUPT: finds a later record far beyond the damaged one', async () => {
     const { bytes } = logOf(3_000, 1);
-    await expect(scanLog('log', sourceOf(damaged(bytes, LOG_MAGIC.length)))).rejects.toMatchObject({
+    await expect(scanLog('log', sourceOf(damaged(bytes, LOG_HEADER_BYTES)))).rejects.toMatchObject({
       code: 'RUNTIME_LOG_CORRUPT',
     });
   });
 
   it('RUNTIME_LOG_CORRUPT: refuses what does not begin as a log does', async () => {
     const { bytes } = logOf(1);
-    for (const other of [damaged(bytes, 0), bytes.subarray(0, 7), new Uint8Array()]) {
+    for (const other of [0, 8, 15].flatMap((at) => [damaged(bytes, at), bytes.subarray(0, at)])) {
       await expect(scanLog('log', sourceOf(other))).rejects.toMatchObject({
         code: 'RUNTIME_LOG_CORRUPT', message: 'log does not begin as a log does',
       });
@@ -118,16 +122,25 @@ describe('scanLog', () => {
     const [third = 0, fourth = 0, fifth = 0] = offsets.slice(3);
     bytes.copyWithin(fourth, third, fourth);
     expect(await scanLog('log', sourceOf(bytes))).toEqual({
-      offsets: offsets.slice(0, 4), endOffset: fourth,
+      salt, offsets: offsets.slice(0, 4), endOffset: fourth,
     });
     bytes.copyWithin(third, fifth, bytes.length);
     expect((await scanLog('log', sourceOf(bytes))).endOffset).toBe(third);
+  });
+
+  it('takes no record of another log, within a torn payload, for a later one', async () => {
+    const { bytes: other } = logOf(1, 1, 1);
+    const bytes = new Uint8Array(LOG_HEADER_BYTES + RECORD_HEADER_BYTES + other.length);
+    bytes.set(logHeader(1));
+    writeRecord(bytes.subarray(LOG_HEADER_BYTES), other, { salt: 1, index: 0, batchStart: 0 });
+    expect((await scanLog('log', sourceOf(bytes.subarray(0, -1)))).offsets).toEqual([]);
   });
 
   it('takes zeros after the last record as torn', async () => {
     const { bytes, offsets } = logOf(2);
     const padded = new Uint8Array(bytes.length + 4_096);
     padded.set(bytes);
-    expect(await scanLog('log', sourceOf(padded))).toEqual({ offsets, endOffset: bytes.length });
+    expect(await scanLog('log', sourceOf(padded)))
+      .toEqual({ salt, offsets, endOffset: bytes.length });
   });
 });

@@ -2,20 +2,22 @@
  * The bytes of a log: a header, then records of a record header and a payload. All numbers are
  * little-endian.
  *
- *     log header     8 bytes  'GLOG0001'
+ *     log header     'GLOG0002', u32 salt, u32 CRC-32C of these
  *     record header  u32 payload length, u32 index, u32 index of the first record of its batch,
- *                    u32 CRC-32C of these and the payload
+ *                    u32 CRC-32C of these and the payload, going on from the salt
  *
  * A batch is what one sync wrote; the next is written only after that sync has finished. So when a
  * record fails its check and a later one is intact: if the batch of the later one begins after the
  * failed record, that had been synced, and the log is corrupt; otherwise a crash tore the batch,
  * and its beginning is what is left of it. The log header cannot be torn: a new log is a file that
- * is replaced whole.
+ * is replaced whole. The salt is random, so that no bytes within a torn payload, whoever chose
+ * them, pass for a later record.
  */
 import { RuntimeError } from '../errors.js';
 import { crc32c } from './crc32c.js';
 
-export const LOG_MAGIC: Uint8Array = new TextEncoder().encode('GLOG0001');
+const LOG_MAGIC = new TextEncoder().encode('GLOG0002');
+export const LOG_HEADER_BYTES = 16;
 export const RECORD_HEADER_BYTES = 16;
 /** Payloads above this are never written, so a length above it is no length. */
 export const RECORD_BYTES_CEILING: number = 2 ** 30;
@@ -32,6 +34,8 @@ export interface ByteSource {
 
 /** Where a record stands. */
 export interface RecordPlace {
+  /** Of its log. */
+  readonly salt: number;
   readonly index: number;
   /** Index of the first record of its batch. */
   readonly batchStart: number;
@@ -45,10 +49,31 @@ export interface IntactRecord {
 
 /** What a log's bytes hold. */
 export interface LogContents {
+  readonly salt: number;
   /** Where each intact record begins. */
   readonly offsets: number[];
   /** Where the last of them ends; what follows is torn. */
   readonly endOffset: number;
+}
+
+/** What a log without records is. @param salt 32 bits */
+export function logHeader(salt: number): Uint8Array {
+  const header = new Uint8Array(LOG_HEADER_BYTES);
+  const view = new DataView(header.buffer);
+  header.set(LOG_MAGIC);
+  view.setUint32(LOG_MAGIC.length, salt, true);
+  view.setUint32(CHECKED_HEADER_BYTES, crc32c(header.subarray(0, CHECKED_HEADER_BYTES)), true);
+  return header;
+}
+
+/** @throws RuntimeError RUNTIME_LOG_CORRUPT */
+async function readSalt(name: string, source: ByteSource): Promise<number> {
+  if (source.size >= LOG_HEADER_BYTES) {
+    const header = await source.read(0, LOG_HEADER_BYTES);
+    const salt = new DataView(header.buffer, header.byteOffset).getUint32(LOG_MAGIC.length, true);
+    if (logHeader(salt).every((byte, at) => header[at] === byte)) return salt;
+  }
+  throw new RuntimeError('RUNTIME_LOG_CORRUPT', `${name} does not begin as a log does`);
 }
 
 /** Writes a record at the start of `target`; returns the bytes that it takes. */
@@ -57,7 +82,7 @@ export function writeRecord(target: Uint8Array, payload: Uint8Array, place: Reco
   view.setUint32(0, payload.length, true);
   view.setUint32(4, place.index, true);
   view.setUint32(8, place.batchStart, true);
-  const checked = crc32c(target.subarray(0, CHECKED_HEADER_BYTES));
+  const checked = crc32c(target.subarray(0, CHECKED_HEADER_BYTES), place.salt);
   view.setUint32(CHECKED_HEADER_BYTES, crc32c(payload, checked), true);
   target.set(payload, RECORD_HEADER_BYTES);
   return RECORD_HEADER_BYTES + payload.length;
@@ -67,7 +92,7 @@ export function writeRecord(target: Uint8Array, payload: Uint8Array, place: Reco
 export async function readRecord(
   source: ByteSource,
   offset: number,
-  index: number,
+  { salt, index }: Omit<RecordPlace, 'batchStart'>,
 ): Promise<IntactRecord | undefined> {
   const start = offset + RECORD_HEADER_BYTES;
   if (start > source.size) return undefined;
@@ -78,13 +103,17 @@ export async function readRecord(
   const stored = view.getUint32(CHECKED_HEADER_BYTES, true);
   if (view.getUint32(4, true) !== index || batchStart > index) return undefined;
   if (length > RECORD_BYTES_CEILING || length > source.size - start) return undefined;
-  const checked = crc32c(header.subarray(0, CHECKED_HEADER_BYTES));
+  const checked = crc32c(header.subarray(0, CHECKED_HEADER_BYTES), salt);
   const payload = await source.read(start, length);
   return crc32c(payload, checked) === stored ? { payload, batchStart } : undefined;
 }
 
 /** Whether a batch that begins after record `failed` has an intact record from `from` on. */
-async function hasLaterBatch(source: ByteSource, from: number, failed: number): Promise<boolean> {
+async function hasLaterBatch(
+  source: ByteSource,
+  from: number,
+  { salt, index: failed }: Omit<RecordPlace, 'batchStart'>,
+): Promise<boolean> {
   for (let at = from; at + RECORD_HEADER_BYTES <= source.size; at += SEARCH_BYTES) {
     const length = Math.min(SEARCH_BYTES + RECORD_HEADER_BYTES, source.size - at);
     // A copy: checking a candidate reads from the source again.
@@ -97,7 +126,7 @@ async function hasLaterBatch(source: ByteSource, from: number, failed: number): 
       // Most bytes are told from a header by these two comparisons.
       const indexMax = failed + 1 + (at + offset - from) / RECORD_HEADER_BYTES;
       if (batchStart <= failed || batchStart > index || index > indexMax) continue;
-      if (await readRecord(source, at + offset, index) !== undefined) return true;
+      if (await readRecord(source, at + offset, { salt, index }) !== undefined) return true;
     }
   }
   return false;
@@ -108,16 +137,14 @@ async function hasLaterBatch(source: ByteSource, from: number, failed: number): 
  * @throws RuntimeError RUNTIME_LOG_CORRUPT if a record that had been synced fails its check.
  */
 export async function scanLog(name: string, source: ByteSource): Promise<LogContents> {
-  const magic = await source.read(0, Math.min(LOG_MAGIC.length, source.size));
-  if (LOG_MAGIC.some((byte, at) => magic[at] !== byte)) {
-    throw new RuntimeError('RUNTIME_LOG_CORRUPT', `${name} does not begin as a log does`);
-  }
+  const salt = await readSalt(name, source);
   const offsets: number[] = [];
-  let endOffset = LOG_MAGIC.length;
+  let endOffset = LOG_HEADER_BYTES;
   while (endOffset < source.size) {
-    const record = await readRecord(source, endOffset, offsets.length);
+    const place = { salt, index: offsets.length };
+    const record = await readRecord(source, endOffset, place);
     if (record === undefined) {
-      if (!await hasLaterBatch(source, endOffset, offsets.length)) break;
+      if (!await hasLaterBatch(source, endOffset, place)) break;
       const message = `${name}: record ${offsets.length} at byte ${endOffset} fails its check, and `
         + 'records that were synced after it are intact';
       throw new RuntimeError('RUNTIME_LOG_CORRUPT', message);
@@ -125,5 +152,5 @@ export async function scanLog(name: string, source: ByteSource): Promise<LogCont
     offsets.push(endOffset);
     endOffset += RECORD_HEADER_BYTES + record.payload.length;
   }
-  return { offsets, endOffset };
+  return { salt, offsets, endOffset };
 }

@@ -11,7 +11,7 @@ import assert from 'node:assert/strict';
 import type { Log, LogRecord } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import { LogBatch } from './log-batch.js';
-import { LOG_MAGIC, readRecord, RECORD_HEADER_BYTES, scanLog } from './log-format.js';
+import { LOG_HEADER_BYTES, readRecord, RECORD_HEADER_BYTES, scanLog } from './log-format.js';
 import type { ByteSource, LogContents } from './log-format.js';
 import type { OpenFile } from './open-file.js';
 import type { StorageLimits } from './options.js';
@@ -61,6 +61,7 @@ function failed(name: string, cause: unknown): RuntimeError {
 
 class NodeLog implements Log {
   readonly #parts: NodeLogParts;
+  readonly #salt: number;
   readonly #offsets: number[];
   readonly #serial = new Serial();
   #endOffset: number;
@@ -76,6 +77,7 @@ class NodeLog implements Log {
 
   constructor(parts: NodeLogParts, contents: LogContents) {
     this.#parts = parts;
+    this.#salt = contents.salt;
     this.#offsets = contents.offsets;
     this.#endOffset = contents.endOffset;
     this.#size = contents.endOffset;
@@ -99,7 +101,7 @@ class NodeLog implements Log {
       throw new RuntimeError('RUNTIME_LOG_BUFFER_FULL', message);
     }
     const index = this.length;
-    this.#pending.add(bytes, index);
+    this.#pending.add(bytes, index, this.#salt);
     return index;
   }
 
@@ -128,7 +130,10 @@ class NodeLog implements Log {
         source = new WindowSource(this.#parts.file, this.#endOffset);
         truncations = this.#truncations;
       }
-      yield { index, bytes: await this.#readStored(source, offset, index) };
+      const bytes = await this.#readStored(source, offset, index);
+      // What a truncate has overtaken is looked for again.
+      if (bytes === undefined) index -= 1;
+      else yield { index, bytes };
     }
   }
 
@@ -187,8 +192,15 @@ class NodeLog implements Log {
     await this.#parts.file.sync();
   }
 
-  async #readStored(source: ByteSource, offset: number, index: number): Promise<Uint8Array> {
-    const record = await this.#guard(() => readRecord(source, offset, index));
+  /** Undefined if the log was truncated meanwhile. */
+  async #readStored(
+    source: ByteSource,
+    offset: number,
+    index: number,
+  ): Promise<Uint8Array | undefined> {
+    const truncations = this.#truncations;
+    const record = await this.#guard(() => readRecord(source, offset, { salt: this.#salt, index }));
+    if (truncations !== this.#truncations) return undefined;
     if (record !== undefined) return new Uint8Array(record.payload);
     const message = `${this.#parts.name}: record ${index} at byte ${offset} fails its check`;
     throw new RuntimeError('RUNTIME_LOG_CORRUPT', message);
@@ -238,6 +250,6 @@ export async function openNodeLog(parts: NodeLogParts): Promise<Log> {
   const contents = await scanLog(name, new WindowSource(file, size));
   if (contents.endOffset < size) await file.truncate(contents.endOffset);
   // A process that was killed may have left records that are read here and were never synced.
-  if (size > LOG_MAGIC.length) await file.sync();
+  if (size > LOG_HEADER_BYTES) await file.sync();
   return new NodeLog(parts, contents);
 }

@@ -92,7 +92,7 @@ describe('nodeStorage', () => {
     const log = await nodeStorage({ root }).openLog('log');
     await damage(path, (await readFile(path)).indexOf('second'));
     await expect(records(log)).rejects.toMatchObject({
-      code: 'RUNTIME_LOG_CORRUPT', message: 'log: record 1 at byte 29 fails its check',
+      code: 'RUNTIME_LOG_CORRUPT', message: 'log: record 1 at byte 37 fails its check',
     });
     await log.close();
   });

@@ -5,6 +5,7 @@
  * synced after it; (2) operations on one name run one after another; (3) what begins with a dot is
  * a temporary file and no name; (4) an append that fails is cut off again.
  */
+import { randomInt } from 'node:crypto';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 
 import type { LockAttempt, Log, Storage } from '../contract.js';
@@ -12,7 +13,7 @@ import { RuntimeError } from '../errors.js';
 import { isMissing, nodeFiles } from './files.js';
 import type { Files, OpenMode } from './files.js';
 import type { OpenFile } from './open-file.js';
-import { LOG_MAGIC } from './log-format.js';
+import { logHeader } from './log-format.js';
 import { requireName } from './names.js';
 import { nodeProcesses, ProcessLock } from './node-lock.js';
 import type { Processes } from './node-lock.js';
@@ -168,7 +169,7 @@ class NodeStorage implements Storage {
   async #openOrBegin(path: string): Promise<OpenFile> {
     const file = await this.#openIfThere(path, 'log');
     if (file !== undefined) return file;
-    await this.#writeWhole(path, LOG_MAGIC);
+    await this.#writeWhole(path, logHeader(randomInt(2 ** 32)));
     return this.#files.open(path, 'log');
   }
 

@@ -226,14 +226,20 @@ function undoCheckpoint({ again }: Checkpoint, walk: Walk, upstream: Tensor): vo
   undoBetween(walk, first, end);
 }
 
-/** @throws GpuError GPU_NOT_SUPPORTED if it has read what needs a gradient and is no input. */
+/** @throws GpuError GPU_NOT_SUPPORTED if a gradient would go back to what is not an input. */
 function withoutCaptures(group: Defined, { recorded, active }: Walk): Defined {
   const wholeOf = (id: ValueId): ValueId => recorded.partOf(id)?.of ?? id;
-  const operands = recorded.ops.slice(group.from, group.to).map(operandsOf);
-  const given = group.inputs.map(({ id }) => id);
-  const own = new Set([...given, ...operands.flatMap(({ writes }) => writes)].map(wholeOf));
-  const captured = operands.flatMap(({ reads }) => reads).find((id) =>
-    active.has(wholeOf(id)) && !recorded.isConstant(id) && !own.has(wholeOf(id)));
+  const flows = (id: ValueId): boolean =>
+    active.has(id) && ['f32', 'bf16', 'f16'].includes(recorded.tensorOf(id).dtype);
+  /** What the gradient of the result reaches, and no operation of the group has written yet. */
+  const reached = new Set([group.result.id]);
+  for (const op of recorded.ops.slice(group.from, group.to).toReversed()) {
+    const { reads, writes } = operandsOf(op);
+    if (writes.filter((id) => reached.delete(id) && flows(id)).length === 0) continue;
+    for (const id of reads) if (flows(id)) reached.add(wholeOf(id));
+  }
+  for (const { id } of group.inputs) if (flows(id)) reached.delete(wholeOf(id));
+  const [captured] = reached;
   if (captured === undefined) return group;
   return notSupported(group.name, `value ${captured}, which forward reads: make that an input`);
 }

@@ -196,15 +196,20 @@ describe('refusals', () => {
 test('a forward that reads a weight beside its inputs is refused', () => {
   const tape = createTape();
   const [w, given] = [tape.parameter([4]), tape.input([])];
-  const gradientWith = (captured: Tensor): unknown => {
+  const gradientWith = (captured: () => Tensor, input = tape.relu(w)): unknown => {
     const plus = defineOperation({
       name: 'plus',
-      forward: (own, a) => own.add(a, captured),
+      forward: (own, a) => own.add(a, captured()),
       backward: (_, { upstream }) => [upstream],
     });
-    return tape.gradients({ losses: plus(tape, tape.relu(w)), of: [w] });
+    return tape.gradients({ losses: tape.add(w, plus(tape, input)), of: [w] });
   };
-  for (const harmless of [given, tape.detach(w)]) expect(gradientWith(harmless)).toHaveLength(1);
-  expect(() => gradientWith(w)).toThrow(
+  const harmless = [
+    () => given, () => tape.detach(w), () => tape.noGrad(() => tape.add(w, w)),
+    () => tape.cast(tape.cast(w, 'i32'), 'f32'),
+  ];
+  for (const captured of harmless) expect(gradientWith(captured)).toHaveLength(1);
+  expect(() => gradientWith(() => w, tape.detach(w))).toThrow('make that an input');
+  expect(() => gradientWith(() => w)).toThrow(
     `plus has no gradient rule for value ${w.id}, which forward reads: make that an input`);
 });

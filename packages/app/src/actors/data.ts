@@ -1,7 +1,9 @@
 /** The actors under the Data supervisor: one loads the samples, one lays out batches. */
 import { actor, reply, u32, value } from '@ganglion/actors';
 import type { Behaviour, ReplyKind, ScalarKind, ValueKind } from '@ganglion/actors';
+import { textOf } from '@ganglion/runtime';
 
+import type { Dataset, DatasetMemory } from '../contract.js';
 import { loadDefinition } from '../definition/load-definition.js';
 import { AppError } from '../errors.js';
 import { labelsPerSample, wrongLabel } from '../labels.js';
@@ -18,6 +20,8 @@ export interface DataArguments {
   /** URL of the training script. */
   readonly module: string;
   readonly blocks: StoreBlocks;
+  /** Elements of samples are indices below it, unless it is Infinity. */
+  readonly indexLimit: number;
 }
 
 /** What was loaded, or why not. */
@@ -37,23 +41,37 @@ export const DatasetActor: Behaviour<DatasetMessages, DataArguments> =
     messages: datasetMessages,
     receive: {
       load: async (self, message) => {
-        const { module, blocks } = self.state;
-        const store = Store.attach(self.arenas, blocks);
-        message.reply(await orFailure(() => loadInto(store, module)));
+        const store = Store.attach(self.arenas, self.state.blocks);
+        message.reply(await orFailure(() => loadInto(store, self.state)));
       },
     },
   });
 
-async function loadInto(store: Store, module: string): Promise<{ readonly count: number }> {
+async function loadInto(store: Store, { module, indexLimit }: DataArguments): Promise<LoadAnswer> {
   const { data, loss } = await loadDefinition(module);
   const memory = dataMemory(store);
   memory.labels.fill(-1);
-  await data.load(memory, { module });
+  try {
+    await data.load(memory, { module });
+  } catch (error) {
+    if (error instanceof AppError) throw error;
+    throw new AppError('APP_DATA_INVALID', `the data cannot be loaded: ${textOf(error)}`);
+  }
+  if (indexLimit !== Infinity) requireIndices(data, memory, indexLimit);
   const wrong = wrongLabel(memory.labels, data.classes, loss);
   if (wrong === -1) return { count: data.count };
   const sample = Math.floor(wrong / labelsPerSample(data));
   const message = `sample ${sample} has the label ${memory.labels[wrong]}, it must be from 0 to ` +
     `${data.classes - 1}`;
+  throw new AppError('APP_DATA_INVALID', message);
+}
+
+function requireIndices({ count }: Dataset, { indices }: DatasetMemory, limit: number): void {
+  const wrong = indices.findIndex((index) => index < 0 || index >= limit);
+  if (wrong === -1) return;
+  const sample = Math.floor(wrong / (indices.length / count));
+  const message = `sample ${sample} has the index ${indices[wrong]}, it must be from 0 to ` +
+    `${limit - 1} for the model's embedding`;
   throw new AppError('APP_DATA_INVALID', message);
 }
 

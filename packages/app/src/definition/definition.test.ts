@@ -50,6 +50,8 @@ describe('defineTraining', () => {
     [{ shards: 2_048 }, /^shards is 2048, it must be an integer from 1 to 1024$/],
     [{ seed: -1 }, /^seed is -1/],
     [{ precision: 'f16' }, /^precision is f16, it must be f32 or bf16$/],
+    [{ loss: crossEntropy }, /^loss is none, such as crossEntropy\(\) gives$/],
+    [{ data: { ...define().data, load: () => undefined, heldOut: -8 } }, /^heldOut of data is -8/],
     [{ loss: undefined }, /^defineTraining needs the option loss$/],
   ])('refuses %j', (changes, message) => {
     expect(() => define(changes)).toThrow(message);

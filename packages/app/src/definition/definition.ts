@@ -65,6 +65,7 @@ export function defineTraining(options: TrainingOptions): TrainingDefinition {
     if (options[key] !== undefined) continue;
     throw new AppError('APP_OPTION_INVALID', `defineTraining needs the option ${key}`);
   }
+  requireParts(options);
   const resolved = { ...trainingDefaults, ...options };
   const { batch, epochs, shards, seed, precision, data } = resolved;
   requireInteger('batch', batch, { min: 1, max: BATCH_MAX });
@@ -84,6 +85,23 @@ export function defineTraining(options: TrainingOptions): TrainingDefinition {
     throw new AppError('APP_OPTION_INVALID', message);
   }
   return Object.freeze({ ...resolved, kind: 'ganglion-training' });
+}
+
+const SIZE = Object.freeze({ min: 1, max: Number.MAX_SAFE_INTEGER });
+
+/** What types say, for scripts without them. */
+function requireParts({ model, loss, optimizer, data }: TrainingOptions): void {
+  const wrong = [
+    typeof model !== 'function' && 'model is no function, such as () => sequential(…)',
+    typeof loss?.kind !== 'string' && 'loss is none, such as crossEntropy() gives',
+    typeof optimizer?.kind !== 'string' && 'optimizer is none, such as adamW(…) gives',
+    typeof data?.load !== 'function' && 'data has no function load',
+    !Array.isArray(data?.sampleShape) && 'data has no list sampleShape',
+  ].find((text) => text !== false);
+  if (wrong !== undefined) throw new AppError('APP_OPTION_INVALID', wrong);
+  requireInteger('classes of data', data.classes, SIZE);
+  requireInteger('count of data', data.count, SIZE);
+  requireInteger('heldOut of data', data.heldOut, { min: 0, max: data.count });
 }
 
 /** Whole batches of one epoch. */

@@ -32,7 +32,10 @@ export interface Network {
  * @throws AppError APP_SHAPE_MISMATCH naming the layer, what it takes and what it is given.
  */
 export function recordNetwork(definition: TrainingDefinition): Network {
-  const { layers } = definition.model();
+  const model = definition.model();
+  if (model?.kind !== 'sequential')
+    throw new AppError('APP_DEFINITION_INVALID', 'model gives no model, such as sequential() does');
+  const { layers } = model;
   const names = layers.map(nameOfLayer);
   const segments: Segment[] = [];
   const { classes, sampleShape, elements, labelShape = [] } = definition.data;
@@ -51,6 +54,14 @@ export function recordNetwork(definition: TrainingDefinition): Network {
   return { names, segments, ...numberParameters(layers) };
 }
 
+/** Rows of the smallest table that the samples themselves index; Infinity if there is none. */
+export function indexLimit({ segments: [first] }: Network): number {
+  const tables = first?.ops.flatMap((op) =>
+    op.kind === 'gather' && op.indices === first.input ? [op.table] : []) ?? [];
+  const indexed = first?.parameters.filter(({ value }) => tables.includes(value)) ?? [];
+  return Math.min(...indexed.map(({ shape: [rows = 0] }) => rows));
+}
+
 /** What one sample is when it comes to a layer. */
 export interface LayerInput {
   readonly shape: readonly number[];
@@ -61,10 +72,9 @@ export interface LayerInput {
 function numberParameters(layers: readonly Layer[]): Pick<Network, 'parameters' | 'shared'> {
   const parameters: NetworkParameter[] = [];
   const shared: number[][] = [];
-  /** By a layer's parameters, for `checkpoint` makes another layer with the same. */
-  const firstNumbers = new Map<Layer['parameters'], readonly number[]>();
+  const firstNumbers = new Map<Layer, readonly number[]>();
   const note = (layer: Layer, numbers: readonly number[]): void => {
-    if (!firstNumbers.has(layer.parameters)) firstNumbers.set(layer.parameters, numbers);
+    if (!firstNumbers.has(layer)) firstNumbers.set(layer, numbers);
     const rest = [...numbers];
     for (const part of layer.parts ?? []) note(part, rest.splice(0, part.parameters.length));
   };
@@ -73,7 +83,7 @@ function numberParameters(layers: readonly Layer[]): Pick<Network, 'parameters' 
       const { of } = parameter;
       if (of === undefined) return parameters.push(describeParameter(parameter, index)) - 1;
       const place = of.layer.parameters.findIndex(({ name }) => name === of.name);
-      const number = firstNumbers.get(of.layer.parameters)?.[place];
+      const number = firstNumbers.get(of.layer)?.[place];
       if (number !== undefined) return number;
       const message = `layer ${nameOfLayer(layer, index)} shares ${of.name} of a layer that is ` +
         'not before it in the model';

@@ -8,5 +8,5 @@ import type { Layer } from '../definition/layers.js';
  */
 export function checkpoint(layer: Layer): Layer {
   requireLayers('checkpoint', [layer]);
-  return Object.freeze({ ...layer, checkpoint: true });
+  return Object.freeze({ ...layer, parts: [layer], checkpoint: true });
 }

@@ -163,6 +163,15 @@ describe('layers', () => {
     expect(losses.at(-1)).toBeLessThan(0.1);
   });
 
+  it('a weight is shared with its own layer, though another has the same definitions', () => {
+    const first = linear(6, 6);
+    const second = { ...first };
+    const parameters = first.parameters.map((own) =>
+      ({ ...own, of: { layer: second, name: own.name } }));
+    const layers = [first, second, { ...first, parameters }, linear(6, 3)];
+    expect(recordNetwork(overNumbers(...layers)).shared[2]).toEqual([2, 3]);
+  });
+
   it('a weight inside a residual can be shared, and a checkpoint there counts', () => {
     const owner = linear(6, 6);
     const parameters = owner.parameters.map((own) =>

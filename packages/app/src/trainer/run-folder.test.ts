@@ -26,7 +26,10 @@ describe('run folder', () => {
     expect(await slow.storage.list('')).toEqual(['metrics.jsonl']);
   });
 
-  it.each(['{', '{}', 'null'])('has no summary if the file holds %s', async (text) => {
+  const mistyped = JSON.stringify(
+    { accuracy: 1, steps: 'x', restarts: 0, seconds: 1, weightsHash: null, profile: 'p' });
+
+  it.each(['{', '{}', 'null', mistyped])('has no summary if the file holds %s', async (text) => {
     const folder = new RunFolder({ runs, name: 'damaged' });
     await folder.storage.replace('summary.json', new TextEncoder().encode(text));
     expect(await folder.readSummary()).toBe(undefined);

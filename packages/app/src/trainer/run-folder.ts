@@ -36,8 +36,10 @@ export interface MetricsLine {
 const NAME = /^[A-Za-z0-9_-][A-Za-z0-9._-]{0,63}$/;
 const METRICS = 'metrics.jsonl';
 const SUMMARY = 'summary.json';
-const SUMMARY_FIELDS: readonly (keyof TrainSummary)[] =
-  ['accuracy', 'steps', 'restarts', 'seconds', 'weightsHash', 'profile'];
+const SUMMARY_TYPES: Readonly<Partial<Record<keyof TrainSummary, 'number' | 'string'>>> = {
+  accuracy: 'number', steps: 'number', restarts: 'number', seconds: 'number', weightsHash: 'string',
+  profile: 'string',
+};
 const LOCK = 'running';
 const METRICS_BYTES_MAX = 2 ** 28;
 /** A checkpoint is one of the two generations in an arena of 4 GiB. */
@@ -147,7 +149,8 @@ export class RunFolder {
     const bytes = await this.storage.read(SUMMARY);
     if (bytes === undefined) return undefined;
     const summary = parsed(new TextDecoder().decode(bytes));
-    const isWhole = SUMMARY_FIELDS.every((name) => summary?.[name] !== undefined);
+    const isWhole = Object.entries(SUMMARY_TYPES)
+      .every(([name, type]) => typeof summary?.[name] === type);
     return isWhole ? (summary as object as TrainSummary) : undefined;
   }
 

@@ -10,6 +10,7 @@ import type { Peers } from '../actors/coordinator.js';
 import { DatasetActor, LoaderActor } from '../actors/data.js';
 import { LayerActor } from '../actors/layer.js';
 import { OptimizerActor } from '../actors/optimizer.js';
+import { indexLimit } from '../definition/network.js';
 import type { LayerInput } from '../definition/network.js';
 import { AppError } from '../errors.js';
 import type { RunPlan } from '../store/run-plan.js';
@@ -84,7 +85,7 @@ function gpuSupervisor({ plan, device }: RunTreeOptions): Spec {
 }
 
 function dataSupervisor({ plan, module, workers }: RunTreeOptions): Spec {
-  const args = { module, blocks: plan.blocks };
+  const args = { module, blocks: plan.blocks, indexLimit: indexLimit(plan.network) };
   const worker = workers - 1;
   return supervisor({
     children: [

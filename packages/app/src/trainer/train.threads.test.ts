@@ -13,6 +13,7 @@ const SMALL = new URL('../../dist/fixtures/small.js', HERE);
 const OTHER = new URL('../../dist/fixtures/other.js', HERE);
 const GPT = new URL('../../dist/fixtures/tiny-gpt.js', HERE);
 const DIVERGING = new URL('../../dist/fixtures/diverging.js', HERE);
+const WRONG_LOADS = new URL('../../dist/fixtures/wrong-loads.js', HERE);
 const STEPS = 240;
 
 let runs = '';
@@ -315,6 +316,10 @@ describe('bad input', () => {
       'APP_DEFINITION_INVALID', /exports 2 training definitions/],
     ['wrong-shape', new URL('../../dist/fixtures/wrong-shape.js', HERE),
       'APP_SHAPE_MISMATCH', /linear-1: linear\(9, 4\) is given .* \(20\), it takes/],
+    ['wrong-index', new URL('?index', WRONG_LOADS),
+      'APP_DATA_INVALID', /sample 3 has the index 5, it must be from 0 to 4/],
+    ['no-file', new URL('?throws', WRONG_LOADS),
+      'APP_DATA_INVALID', /^the data cannot be loaded: .*no such file: cats.csv/],
     ['wrong-labels', new URL('../../dist/fixtures/wrong-labels.js', HERE),
       'APP_DATA_INVALID', /sample 3 has the label 7, it must be from 0 to 1/],
     ['nothing-there', new URL('../../dist/fixtures/nothing-there.js', HERE),
@@ -324,5 +329,11 @@ describe('bad input', () => {
     expect(error.code).toBe(code);
     expect(error.message).toMatch(message);
     expect(await readdir(runs)).not.toContain(name);
+  });
+
+  it('a signal ends the wait for data that do not come', async () => {
+    const options = { name: 'no-data', workers: 1, signal: AbortSignal.timeout(1_500) };
+    const { result } = await run(options, new URL('?hangs', WRONG_LOADS));
+    expect(result).toMatchObject({ step: 0, summary: undefined });
   });
 });

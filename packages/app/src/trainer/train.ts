@@ -53,7 +53,8 @@ export interface HeldOut {
  * @throws AppError: APP_OPTION_INVALID, APP_DEFINITION_INVALID, APP_SHAPE_MISMATCH,
  *   APP_RUN_TOO_LARGE, APP_DEVICE_UNAVAILABLE, APP_RUN_EXISTS, APP_RUN_MISSING, APP_RUN_BUSY,
  *   APP_CHECKPOINT_CORRUPT, APP_CHECKPOINT_MISMATCH, APP_DATA_MISSING and APP_DATA_INVALID before
- *   anything is written; APP_STEP_FAILED later.
+ *   anything is written; APP_STEP_FAILED later. RuntimeError RUNTIME_STORAGE_FAILED if the disk
+ *   refuses; the run can be resumed.
  */
 export async function train(script: string | URL, given: TrainOptions = {}): Promise<TrainResult> {
   const runtime = nodeRuntime();
@@ -132,7 +133,8 @@ async function runOn(system: ActorSystem, parts: RunParts): Promise<TrainResult>
   const { definition, plan, device, folder, options } = setup;
   const tree = await startRunTree(system, setup);
   for (const { child } of options.kills) tree.actorAt(child);
-  await loadData(tree);
+  // One that has taken its last step still evaluates.
+  await untilAborted(loadData(tree), store.committed < plan.steps ? options.signal : undefined);
   const release = options.resume ? undefined : await folder.lockNew();
   const consensus = single({ id: 'local', storage: folder.storage });
   try {
@@ -162,6 +164,16 @@ async function runOn(system: ActorSystem, parts: RunParts): Promise<TrainResult>
     await consensus.stop();
     await release?.();
   }
+}
+
+/** A run that is aborted takes no step, so it need not wait for its data. */
+function untilAborted(loaded: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => resolve();
+    if (signal?.aborted) resolve();
+    signal?.addEventListener('abort', onAbort);
+    void loaded.then(resolve, reject).then(() => signal?.removeEventListener('abort', onAbort));
+  });
 }
 
 /** Asks again while the actor is being restarted. */

@@ -100,6 +100,8 @@ export class GuardedQueue implements WorkerQueue {
     } catch (error) {
       return this.#replace(`${method} threw: ${textOf(error)}`)[method]();
     }
+    if (typeof index !== 'number')
+      return this.#replace(`${method} returned a value of type ${typeof index}`)[method]();
     if (this.#waits[index] !== 1) {
       const told = index === 0 ? `0 while ${this.#size} wait` : `${index}, which does not wait`;
       return this.#replace(`${method} returned ${told}`)[method]();

@@ -630,6 +630,19 @@ describe('ACTORS-O5 and bounds', () => {
 });
 
 describe('a handler that awaits', () => {
+  test('NEWS-3: keeps no worker awake with any number of news that wait for it', async () => {
+    begin({ relations: 4_096, maxActors: 4_096 });
+    const one = watcher();
+    const others = Array.from({ length: 2_001 }, () => system.spawn(1, Shared));
+    await run(one, (self) => {
+      for (const other of others) self.monitor(other);
+      return new Promise(() => undefined);
+    });
+    for (const other of others) system.exit(other, 'killed');
+    for (const worker of [1, 0, 0, 0]) system.step(worker);
+    expect(system.workers[0].hasWork).toBe(false);
+  });
+
   test('LIVES-4: cannot unlink what a later incarnation has linked', async () => {
     const [one, other] = [supervised(Watcher), plain()];
     await system.settle();

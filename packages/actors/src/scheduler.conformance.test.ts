@@ -162,6 +162,11 @@ describe('SCHEDULING-1: a worker replaces a queue that breaks its contract, and 
       return 40;
     }
   }
+  class Mistypes extends Faulty {
+    override pop(): number {
+      return BigInt(super.pop()) as never;
+    }
+  }
   class Full extends Faulty {
     override push(index: number): void {
       if (this.list.length === 4) throw new Error('full');
@@ -172,6 +177,7 @@ describe('SCHEDULING-1: a worker replaces a queue that breaks its contract, and 
     { bug: Broken, text: 'pop threw: four is too many' },
     { bug: Withholds, text: 'pop returned 0 while 1 wait' },
     { bug: Full, text: 'push threw: full' },
+    { bug: Mistypes, text: 'pop returned a value of type bigint' },
     { bug: Invents, text: 'popLast returned 40, which does not wait' },
   ])('$bug.name', ({ bug, text }) => {
     const told: string[] = [];

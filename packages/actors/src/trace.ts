@@ -3,7 +3,7 @@ import type { HandlerOutcome, TracedActor, TracedMessage } from './contract/trac
 import type { ActorTracer, Tracer, TracerComponents } from './contract/tracing.js';
 import type { ExitReason } from './contract/behaviour.js';
 import { textOf } from './errors.js';
-import { isHeld } from './generated/dispatch.js';
+import { isHeld, isThenable } from './generated/dispatch.js';
 
 /** See the file's header. */
 export class Trace {
@@ -77,11 +77,13 @@ export class Trace {
     }
   }
 
-  #tell(call: (tracer: Tracer) => void): void {
+  #tell(call: (tracer: Tracer) => unknown): void {
     if (this.#tracer === undefined || this.#isTelling) return;
     this.#isTelling = true;
     try {
-      call(this.#tracer);
+      const result = call(this.#tracer);
+      // The type of a hook admits an async function.
+      if (isThenable(result)) result.then(undefined, (error) => this.#tracer && this.#fail(error));
     } catch (error) {
       this.#fail(error);
     } finally {

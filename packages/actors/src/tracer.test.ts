@@ -129,6 +129,14 @@ test('TRACING-3: a tracer that throws is switched off, and told of once', async 
   expect(system.events.map(describeEvent)).toEqual([`on worker 0, ${why}`]);
 });
 
+test('TRACING-3: so is one whose hook is async and rejects', async () => {
+  const system = traced([], { began: () => Promise.reject(new Error('no ink')) as never });
+  const leaf = system.spawn(0, Leaf, { total: 0 });
+  for (const n of [1, 2]) leaf.tell.add({ n });
+  await system.settle();
+  expect(system.events).toMatchObject([{ text: expect.stringContaining('off: no ink') as string }]);
+});
+
 test('TRACING-3: tracers that cannot be made are told of, the main thread\'s too', () => {
   const broken = tracer('file:///broken.js', 'Broken', ({ worker }: TracerComponents) => {
     throw new Error(`none for ${worker}`);

@@ -26,6 +26,8 @@ describe('a bounded array', () => {
     expect(array.reserve()).toBe(ARRAY_FULL);
     expect(() => array.commit()).toThrow('an element is reserved');
     expect(array.get(2)).toEqual({ x: 3, y: 30, weight: 0.5 });
+    array.clear();
+    expect(() => array.commit()).toThrow('an element is reserved');
   });
 
   it('is written in place, and is the same array on another view', () => {
@@ -123,7 +125,9 @@ const unsaid = (words: Int32Array): Int32Array => withoutWrites(words, (word) =>
 
 /** Counts an element before it is written. */
 const countsFirst: Program = (words) => {
-  arrayOver(words).commit();
+  const array = arrayOver(words);
+  array.reserve();
+  array.commit();
   for (let word = 0; word < 4; word++) words[ELEMENTS + word] = 1;
 };
 

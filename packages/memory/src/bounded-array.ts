@@ -95,6 +95,8 @@ class Elements<F extends Record<string, Field>> implements BoundedArray<F> {
   readonly #line: number;
   readonly #first: number;
   readonly #stride: number;
+  /** Index of the element that `reserve` gave last, until it is committed. */
+  #reserved = -1;
 
   constructor(words: Int32Array, { struct, capacity, word }: BoundedArrayLayout<F>) {
     this.capacity = capacity;
@@ -119,12 +121,15 @@ class Elements<F extends Record<string, Field>> implements BoundedArray<F> {
 
   reserve(): number {
     const length = this.#words[this.#line + LENGTH];
-    return length === this.capacity ? ARRAY_FULL : this.#first + length * this.#stride;
+    if (length === this.capacity) return ARRAY_FULL;
+    this.#reserved = length;
+    return this.#first + length * this.#stride;
   }
 
   commit(): number {
     const length = this.#words[this.#line + LENGTH];
-    if (length === this.capacity) assert.fail('an element is reserved');
+    if (length !== this.#reserved) assert.fail('an element is reserved');
+    this.#reserved = -1;
     Atomics.store(this.#words, this.#line + LENGTH, length + 1);
     return length;
   }

@@ -15,7 +15,7 @@ import { BY_REFERENCE, SERIES } from '../phases.js';
 import type { References } from '../references.js';
 import type { GeneratedMemory } from './compile.js';
 import { giveCredit } from './lists.js';
-import { blockOf, giveSlot, own, slotIn, slotWord } from './places.js';
+import { blockOf, giveSlot, own, slotIn, slotWord, threadOf } from './places.js';
 import { EXPIRED } from './views.js';
 import type { FieldsViewObject } from './views.js';
 
@@ -104,7 +104,7 @@ export function messageNames(
     [[`View${n}`, View], [`handler${n}`, handler]]));
 }
 
-/** Statements that handle the messages in the list of `block` now, while reductions are left. */
+/** Statements that handle the messages in the list of `block` now, for a turn (SCHEDULER-2). */
 export function dispatchOf(
   scope: DispatchScope,
   messages: readonly DispatchedMessage[],
@@ -152,6 +152,7 @@ export function dispatchOf(
         ${giveSlot(mail)}
       }
       if (self.stopRequested === true) { ${stopped} break turn; }
+      if (${threadOf(mail).isLookDue} !== 0) break;
     }`;
 }
 

@@ -98,11 +98,11 @@ export class NewsTurns {
     let outcome = GOES_ON;
     for (let node = relations.takeNews(index); node !== 0;) {
       const next = relations.nextNews(node);
-      const goesOn = outcome.kind === 'goesOn' && left > 0;
-      if (!goesOn || !this.#mayHandle(node, block, program)) kept.push(node);
-      else outcome = this.#handle(node, id, index, program);
-      if (outcome.kind === 'waits') kept.push(node);
-      left -= 1;
+      const isDue = outcome.kind === 'goesOn' && this.#mayHandle(node, block, program);
+      if (isDue) left -= 1;
+      const isTaken = isDue && left >= 0;
+      if (isTaken) outcome = this.#handle(node, id, index, program);
+      if (!isTaken || outcome.kind === 'waits') kept.push(node);
       node = next;
     }
     for (const node of kept) relations.keepNews(index, node);

@@ -6,7 +6,8 @@
  *   queue does nothing.
  * SCHEDULER-2 (ACTORS-S3): a turn ends when its reductions are spent, or with the last message
  *   that had come when it began; then the actor goes to the end of the queue. So an actor yields to
- *   the others by a message to itself.
+ *   the others by a message to itself. It also ends with the message in which the watchdog finds
+ *   it: a backlog of slow handlers holds up no signal, and is not taken for one that is stuck.
  * SCHEDULER-3: signals come before messages: they are handled when the actor becomes ready,
  *   between turns.
  */

@@ -5,6 +5,7 @@ import type { AnyBehaviour, ExitRequest, IsolateSelf } from './contract/behaviou
 import type { ActorRef } from './contract/ref.js';
 import type { DownEvent, ExitNews } from './contract/relations.js';
 import { f64, u32 } from './kinds.js';
+import { ThreadBlock } from './layouts.js';
 import { exitSignal, Signal } from './phases.js';
 import type { ActorRefObject } from './ref-object.js';
 import { imageOf, placeActor } from './spawn.js';
@@ -672,6 +673,20 @@ describe('a handler that awaits', () => {
     for (let ms = 0; ms < 200; ms += 1) await system.time.run(1).then(system.settle);
     expect(rounds).toBe(3 * system.memory.sizes.relations);
   });
+});
+
+test('SCHEDULER-2: news that the watchdog finds are the last of their turn', async () => {
+  const [one, others] = [watcher(), [plain(1), plain(1), plain(1)]];
+  await run(one, (self) => others.map((other) => self.monitor(other)));
+  for (const other of others) system.exit(other, 'killed');
+  system.step(1);
+  const { words, mail } = system.workers[0].thread;
+  then = () => void (words[mail.threadBlock + ThreadBlock.word.isLookDue] = 1);
+  system.step(0);
+  expect(told()).toHaveLength(1);
+  then = undefined;
+  system.step(0);
+  expect(told()).toHaveLength(2);
 });
 
 test('settle follows an exit along any number of links', async () => {

@@ -131,7 +131,7 @@ export function dispatchOf(
         header &= ${KIND_MASK};
         reductions = (series[header] ?? compileSeries(header))(self, index, slot, reductions) | 0;
         if (reductions < 0) break turn;
-        if (reductions === 0) break;
+        if (reductions === 0 || ${threadOf(mail).isLookDue} !== 0) break;
       }
       ${takeOf(mail)}
       if (${IS_STALE}) {

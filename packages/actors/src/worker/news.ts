@@ -16,7 +16,7 @@ import { ActorsError } from '../errors.js';
 import { isThenable } from '../generated/dispatch.js';
 import { EXPIRED } from '../generated/views.js';
 import type { FieldsViewObject } from '../generated/views.js';
-import { ActorBlock } from '../layouts.js';
+import { ActorBlock, ThreadBlock } from '../layouts.js';
 import { INITIAL_REDUCTIONS } from '../limits.js';
 import { Phase, Signal } from '../phases.js';
 import type { Program } from '../program.js';
@@ -102,6 +102,7 @@ export class NewsTurns {
       if (isDue) left -= 1;
       const isTaken = isDue && left >= 0;
       if (isTaken) outcome = this.#handle(node, id, index, program);
+      if (isTaken && this.#isFoundByWatchdog()) left = 0;
       if (!isTaken || outcome.kind === 'waits') kept.push(node);
       node = next;
     }
@@ -113,6 +114,12 @@ export class NewsTurns {
     if (outcome.kind === 'waits') this.#whenImported(index, id, outcome.behaviours);
     else if (left < 0) this.#thread.mail.notices.signal(id.low, id.high, Signal.related);
     return true;
+  }
+
+  /** Once for each time that it was (SCHEDULER-2). */
+  #isFoundByWatchdog(): boolean {
+    const at = this.#thread.mail.threadBlock + ThreadBlock.word.isLookDue;
+    return Atomics.exchange(this.#words, at, 0) !== 0;
   }
 
   #mayHandle(node: number, block: number, { code }: Program): boolean {

@@ -72,9 +72,11 @@ export interface LayerInput {
 function numberParameters(layers: readonly Layer[]): Pick<Network, 'parameters' | 'shared'> {
   const parameters: NetworkParameter[] = [];
   const shared: number[][] = [];
-  const firstNumbers = new Map<Layer, readonly number[]>();
+  /** By layer, and by its parameters for one that was copied to change something else. */
+  const firstNumbers = new Map<Layer | Layer['parameters'], readonly number[]>();
   const note = (layer: Layer, numbers: readonly number[]): void => {
-    if (!firstNumbers.has(layer)) firstNumbers.set(layer, numbers);
+    for (const key of [layer, layer.parameters])
+      if (!firstNumbers.has(key)) firstNumbers.set(key, numbers);
     const rest = [...numbers];
     for (const part of layer.parts ?? []) note(part, rest.splice(0, part.parameters.length));
   };
@@ -83,7 +85,7 @@ function numberParameters(layers: readonly Layer[]): Pick<Network, 'parameters' 
       const { of } = parameter;
       if (of === undefined) return parameters.push(describeParameter(parameter, index)) - 1;
       const place = of.layer.parameters.findIndex(({ name }) => name === of.name);
-      const number = firstNumbers.get(of.layer)?.[place];
+      const number = (firstNumbers.get(of.layer) ?? firstNumbers.get(of.layer.parameters))?.[place];
       if (number !== undefined) return number;
       const message = `layer ${nameOfLayer(layer, index)} shares ${of.name} of a layer that is ` +
         'not before it in the model';

@@ -172,6 +172,11 @@ describe('layers', () => {
     expect(recordNetwork(overNumbers(...layers)).shared[2]).toEqual([2, 3]);
   });
 
+  it('a weight is shared with a copy of its layer', () => {
+    const model = sequential({ ...table, kind: 'tokens' }, unembedding(table));
+    expect(recordNetwork(overText(() => model)).shared).toEqual([[0], [0]]);
+  });
+
   it('a weight inside a residual can be shared, and a checkpoint there counts', () => {
     const owner = linear(6, 6);
     const parameters = owner.parameters.map((own) =>

@@ -36,7 +36,10 @@ export interface TrainResult {
   readonly heldOut: HeldOut;
 }
 
-/** Held-out samples, row-major, with what they are and what was predicted last. */
+/**
+ * Held-out samples, row-major, with what they are and what was predicted last. They mean nothing if
+ * the signal came while the data were loaded.
+ */
 export interface HeldOut {
   readonly samples: Float32Array;
   readonly labels: Int32Array;

@@ -112,7 +112,7 @@ describe('scanLog', () => {
     const { bytes } = logOf(1);
     for (const other of [0, 8, 15].flatMap((at) => [damaged(bytes, at), bytes.subarray(0, at)])) {
       await expect(scanLog('log', sourceOf(other))).rejects.toMatchObject({
-        code: 'RUNTIME_LOG_CORRUPT', message: 'log does not begin as a log does',
+        code: 'RUNTIME_LOG_CORRUPT', message: 'log does not begin as a log of this version does',
       });
     }
   });

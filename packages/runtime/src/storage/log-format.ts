@@ -73,7 +73,8 @@ async function readSalt(name: string, source: ByteSource): Promise<number> {
     const salt = new DataView(header.buffer, header.byteOffset).getUint32(LOG_MAGIC.length, true);
     if (logHeader(salt).every((byte, at) => header[at] === byte)) return salt;
   }
-  throw new RuntimeError('RUNTIME_LOG_CORRUPT', `${name} does not begin as a log does`);
+  const message = `${name} does not begin as a log of this version does`;
+  throw new RuntimeError('RUNTIME_LOG_CORRUPT', message);
 }
 
 /** Writes a record at the start of `target`; returns the bytes that it takes. */

@@ -8,8 +8,8 @@ import { simulateCluster } from './cluster-simulation.js';
 import { Replica } from './replica.js';
 import { storeProgram } from './store-program.js';
 
-/** Seeds until a mistake has had its chance: one in twenty shows the rarest. */
-const TRIES = 40;
+/** Seeds until a mistake shows. One in twenty shows the rarest: 40 would miss it once in eight. */
+const TRIES = 200;
 
 afterEach(() => void vi.restoreAllMocks());
 

@@ -119,7 +119,9 @@ export class NewsTurns {
   /** Once for each time that it was (SCHEDULER-2). */
   #isFoundByWatchdog(): boolean {
     const at = this.#thread.mail.threadBlock + ThreadBlock.word.isLookDue;
-    return Atomics.exchange(this.#words, at, 0) !== 0;
+    if (this.#words[at] === 0) return false;
+    this.#words[at] = 0;
+    return true;
   }
 
   #mayHandle(node: number, block: number, { code }: Program): boolean {

@@ -87,6 +87,18 @@ describe('nodeStorage', () => {
     expect((await readFile(path)).length).toBe(before.length);
   });
 
+  it('cuts off a torn record that holds the bytes of another log', async () => {
+    const other = await readFile(await writeLog([['first'], ['second'], ['third']]));
+    const log = await nodeStorage({ root }).openLog('own');
+    log.append(other);
+    await log.close();
+    const path = join(root, 'own');
+    await truncate(path, (await readFile(path)).length - 1);
+    const again = await nodeStorage({ root }).openLog('own');
+    expect(again.length).toBe(0);
+    await again.close();
+  });
+
   it('LOG-3: a record that is damaged while the log is open is not read', async () => {
     const path = await writeLog([['first', 'second']]);
     const log = await nodeStorage({ root }).openLog('log');

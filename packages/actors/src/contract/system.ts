@@ -187,7 +187,7 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
   /**
    * The supervision tree that the cluster has once under this name: as the singleton below, as a
    * whole. One that has ended by itself, or did not start, is started by the next of the nodes that
-   * call this, or here again after a while.
+   * call this, or here again after a while. Names of trees and of singletons are apart.
    * @throws ActorsError ACTORS_OPTION_INVALID in a system without a cluster, and for the name of a
    *   tree that only this node has
    */
@@ -238,8 +238,9 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
   nodes(): readonly (Neighbour & Partial<NodeReport>)[];
   /**
    * Leaves the cluster for good, and stops. The others know at once that its actors have ended.
-   * Mail that was sent to them before gets there first, for as long as `askTimeoutMs`. What waits
-   * at its own actors does not go back to other nodes.
+   * Mail that was sent to them before gets there first, for as long as `askTimeoutMs`; mail for a
+   * name that nobody has waits that long. What waits at its own actors does not go back to other
+   * nodes.
    * @throws ActorsError ACTORS_UNREACHABLE if nobody can decide that now; the system goes on then
    */
   leave(): Promise<void>;

@@ -162,8 +162,10 @@ export interface SingletonTree<S extends SupervisorSpec = SupervisorSpec> {
   readonly name: string;
   /**
    * The actor at a path of child ids that the specification lists. The reference outlives its ends
-   * and moves, as a singleton's does. @throws ActorsError ACTORS_OPTION_INVALID if no actor is
-   * listed there, ACTORS_DEFINITION_INVALID for another behaviour
+   * and moves, as a singleton's does. Mail for a child that has ended and is not restarted waits
+   * until its supervisor starts anew, here or elsewhere.
+   * @throws ActorsError ACTORS_OPTION_INVALID if no actor is listed there,
+   *   ACTORS_DEFINITION_INVALID for another behaviour
    */
   ref<const P extends ActorPath<S>>(path: P): RefAt<S, P>;
   ref<B extends AnyBehaviour>(path: string, behaviour: B): ActorRef<B>;

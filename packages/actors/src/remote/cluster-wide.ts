@@ -46,7 +46,7 @@ export class ClusterWide {
 
   /** This node is ready to run a tree. The first plan of a name counts. */
   keepTree(name: string, plan: SupervisorPlan): void {
-    const key = clusterKey('singleton', name);
+    const key = clusterKey('tree', name);
     if (!this.#tenancies.has(key))
       this.#keep(key, new SingletonTree(this.#parts, key, name, plan).tenancy);
   }

@@ -42,7 +42,7 @@ export type WantedActor =
   | { readonly scope: 'child' | 'name'; readonly name: string };
 
 /** By what the cluster knows something that it has once. */
-export function clusterKey(scope: 'singleton' | 'child' | 'name', name: string): string {
+export function clusterKey(scope: 'singleton' | 'tree' | 'child' | 'name', name: string): string {
   return `${scope}/${name}`;
 }
 

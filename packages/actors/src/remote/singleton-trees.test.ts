@@ -91,7 +91,7 @@ test('SINGLETON-TREE-1: a lease lost in silence ends the tree, which restarts no
   const watcher = b.spawn(0, Watcher);
   watcher.tell.watch({ clerk: theirs });
   await nodes.settle();
-  nodes.expire('singleton/Office');
+  nodes.expire('tree/Office');
   await pass(nodes, 100);
   expect(begun).toEqual(['seller 1', 'packer 1', 'seller 2', 'packer 2']);
   expect([await settled(nodes, mine.ask.epoch()), mine.id.node, theirs.id.node]).toEqual([2, 2, 2]);
@@ -182,4 +182,31 @@ test('the tree of a name is one, here and in the cluster, and is shown where it 
   expect(() => b.singleton('Office', office)).toThrow('is supervised already');
   expect(() => tree.ref('temps' as 'seller')).toThrow('lists no actor at temps');
   expect(() => tree.ref('seller', Watcher)).toThrow('does not behave as Watcher');
+});
+
+test('a tree and a singleton of one name both run, whichever came first', async () => {
+  const nodes = cluster('a', 'b');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const clerks = [
+    a.singleton('Office', Clerk, 'first'), a.singleton('Office', office).ref('seller'),
+    a.singleton('Shop', office).ref('seller'), b.singleton('Shop', Clerk, 'second'),
+  ];
+  await nodes.settle();
+  expect(clerks.map(({ id }) => id.node)).toEqual([1, 1, 1, 2]);
+  for (const clerk of clerks) expect(await settled(nodes, clerk.ask.orders())).toBe(0);
+});
+
+test('mail for a temporary child that has ended waits for the next start of its tree', async () => {
+  const nodes = cluster('a', 'b');
+  const spec = supervisor({ children: [child('temp', Clerk, 'temp', { restart: 'temporary' })] });
+  nodes.system('a').singleton('Office', spec);
+  await nodes.settle();
+  const temp = nodes.system('b').singleton('Office', spec).ref('temp');
+  temp.tell.fail();
+  await nodes.settle();
+  temp.tell.order({ count: 3 });
+  await nodes.settle();
+  expect(begun).toEqual(['temp 1']);
+  nodes.change('a', 'gone');
+  expect([await settled(nodes, temp.ask.orders()), temp.id.node]).toEqual([3, 2]);
 });

@@ -51,7 +51,8 @@ function staged() {
       const found = !elusive.has(told.doubt?.actor);
       queueMicrotask(() => say({ kind: 'looked', request: told.request, found }));
     };
-    return { id: started.length, post, terminate: () => Promise.resolve() };
+    const terminate = (): Promise<void> => Promise.resolve().then(() => handler.onExit(1));
+    return { id: started.length, post, terminate };
   };
   const fixed = {
     sizes: memory.sizes, shared: memory.region.memory, arenas: [], seed: 0, askTimeoutMs: 1_000,
@@ -170,4 +171,19 @@ test('WORKERS-5: a doubt that no look settles is told of, kept, and delays no ot
   expect(await after(1_000)).toEqual([[1, other, 9]]);
   expect(await after(1_000)).toEqual([]);
   expect(events.slice(2)).toEqual([{ kind: 'mailInDoubt', worker: 0, actor: `Idle#${other}` }]);
+});
+
+test('WORKERS-6: a successor that is never ready is replaced, by one with more time', async () => {
+  const { started, events, time } = staged();
+  const startedAfter = async (ms: number): Promise<number> => {
+    await time.run(ms);
+    return started.length;
+  };
+  started[0]?.exit();
+  expect([await startedAfter(24_999), await startedAfter(2)]).toEqual([3, 4]);
+  const text = 'a successor was not ready after 25000 ms';
+  expect(events.at(-1)).toEqual({ kind: 'workerLost', worker: 0, text });
+  expect([await startedAfter(44_000), await startedAfter(2_000)]).toEqual([4, 5]);
+  started[4]?.say({ kind: 'ready' });
+  expect(await startedAfter(1_000_000)).toBe(5);
 });

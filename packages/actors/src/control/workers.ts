@@ -11,8 +11,10 @@
  *   what it was sending itself.
  * WORKERS-5: a doubt is kept until it is settled or the system stops. After LOOKS_MAX looks in vain
  *   the others go first, and it is taken up again after a pause; the first time, an event says so.
+ * WORKERS-6: a successor that is not ready in time is ended as stuck, since it runs code of a user
+ *   (modules, a tracer) where no watchdog looks. Each next one has more time.
  */
-import type { Clock, Thread, Threads, Timers } from '@ganglion/runtime/contract';
+import type { Clock, Thread, Threads, Timer, Timers } from '@ganglion/runtime/contract';
 import type { ExitReason } from '../contract/behaviour.js';
 import type { SystemEvent } from '../contract/system.js';
 import { recoverMark } from '../doubt.js';
@@ -36,6 +38,8 @@ const STOP_LIMIT_MS = 5_000;
  */
 const LOSSES_MAX = 100;
 const LOSS_WINDOW_MS = 60_000;
+/** For the first successor, beyond the limit of a turn. */
+const SUCCESSION_LIMIT_MS = 20_000;
 const LOOKS_MAX = 100;
 const LOOKS_PAUSE_MS = 100;
 const SEED_STEP = 2 ** 16;
@@ -86,6 +90,7 @@ export class Workers {
   readonly #looks = new Map<number, (found: boolean) => void>();
   readonly #onWhole: (() => void)[] = [];
   #succession: Death | undefined;
+  #successionLimit: Timer | undefined;
   #doubts: Promise<void> = Promise.resolve();
   #look = 0;
   #ready = 0;
@@ -114,6 +119,7 @@ export class Workers {
   /** From now on a worker that dies has no successor. */
   stopSuccession(): void {
     this.#stopping = true;
+    this.#successionLimit?.cancel();
   }
 
   /** Stops all of them. */
@@ -256,9 +262,21 @@ export class Workers {
 
   #succeedNext(): void {
     if (this.#succession !== undefined) return;
+    this.#successionLimit?.cancel();
     this.#succession = this.#waiting.shift();
-    if (this.#succession !== undefined) this.#start(this.#succession.worker, this.#succession);
+    if (this.#succession !== undefined) this.#succeed(this.#succession);
     else for (const resolve of this.#onWhole.splice(0)) resolve();
+  }
+
+  /** See WORKERS-6. */
+  #succeed(death: Death): void {
+    const { data, timers } = this.#parts;
+    const limitMs = data.turnLimitMs + SUCCESSION_LIMIT_MS * death.doubts.length;
+    const text = `a successor was not ready after ${limitMs} ms`;
+    this.#start(death.worker, death);
+    if (this.#stopping) return;
+    this.#successionLimit =
+      timers.after(limitMs, () => this.terminate(death.worker, 'stuck', text));
   }
 
   /** Resolves when every worker has a thread. */

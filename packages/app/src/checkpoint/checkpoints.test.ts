@@ -1,8 +1,12 @@
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
 import { single } from '@ganglion/distribution';
 import { createHostArena } from '@ganglion/memory';
-import { memoryStorage } from '@ganglion/runtime';
+import { memoryStorage, nodeStorage } from '@ganglion/runtime';
 import type { Storage } from '@ganglion/runtime/contract';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { clusters } from '../datasets/clusters.js';
 import { defineTraining } from '../definition/definition.js';
@@ -44,10 +48,10 @@ function facts(step: number): CheckpointFacts {
   };
 }
 
-async function writeOne(storage: Storage): Promise<void> {
-  const { store, names } = createStore(3);
+async function writeOne(storage: Storage, step = 3): Promise<void> {
+  const { store, names } = createStore(step);
   const checkpoints = new Checkpoints(storage, single({ id: 'test' }));
-  await checkpoints.write(readState(store, names), facts(3));
+  await checkpoints.write(readState(store, names), facts(step));
 }
 
 async function alter(
@@ -93,6 +97,24 @@ describe('checkpoints', () => {
       'checkpoint/manifest.json', 'checkpoint/step-6.safetensors',
     ]);
     expect((await readCheckpoint(storage, 'x'))?.manifest.step).toBe(6);
+  });
+
+  it('CHECKPOINT-2: so does what a crash left of a file that it cut short', async () => {
+    const root = await mkdtemp(join(tmpdir(), 'ganglion-checkpoints-'));
+    onTestFinished(() => rm(root, { recursive: true }));
+    const dying = nodeStorage({ root });
+    await writeOne(dying);
+    vi.spyOn(dying, 'replace').mockImplementation(async () => {
+      await writeFile(join(root, 'checkpoint/.step-5.safetensors.new'), 'half');
+      throw new Error('killed');
+    });
+    await expect(writeOne(dying, 5)).rejects.toThrow('killed');
+    const resumed = nodeStorage({ root });
+    expect((await readCheckpoint(resumed, 'x'))?.manifest.step).toBe(3);
+    await writeOne(resumed, 6);
+    expect(await readdir(join(root, 'checkpoint'))).toEqual([
+      'manifest.json', 'step-6.safetensors',
+    ]);
   });
 
   it('says that there is none', async () => {

@@ -55,6 +55,8 @@ export class Checkpoints {
     const manifest: CheckpointManifest = { format: 1, file, sha256: sha256(bytes), ...facts };
     const isFirst = (await this.#storage.read(MANIFEST)) === undefined;
     if (isFirst) await this.#storage.replace(FIRST, new Uint8Array(0));
+    // The name comes first, so that what a crash leaves of the long write is found and removed.
+    await this.#storage.append(`${CHECKPOINT_FOLDER}/${file}`, new Uint8Array(0));
     await this.#storage.replace(`${CHECKPOINT_FOLDER}/${file}`, bytes);
     await this.#applyTo(await this.#consensus.propose(encodeManifest(manifest)));
     return manifest;

@@ -28,6 +28,10 @@ export interface NodeStorageOptions extends StorageLimits {
   readonly root: string;
 }
 
+function temporaryOf(path: string): string {
+  return join(dirname(path), `.${basename(path)}.new`);
+}
+
 class NodeStorage implements Storage {
   readonly place: string;
   readonly #root: string;
@@ -101,6 +105,8 @@ class NodeStorage implements Storage {
   remove(name: string): Promise<void> {
     return this.#exclusive(name, async (path) => {
       this.#requireNoLog(name);
+      // A crash in a replace may have left it.
+      await this.#files.remove(temporaryOf(path));
       await this.#files.remove(path);
       try {
         await this.#files.syncFolder(dirname(path));
@@ -147,7 +153,7 @@ class NodeStorage implements Storage {
   /** Puts `bytes` in the place of the file by a rename, so that it is never half-written. */
   async #writeWhole(path: string, bytes: Uint8Array): Promise<void> {
     const folder = dirname(path);
-    const temporary = join(folder, `.${basename(path)}.new`);
+    const temporary = temporaryOf(path);
     await this.#files.makeFolder(folder);
     try {
       const file = await this.#files.open(temporary, 'create');

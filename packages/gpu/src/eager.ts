@@ -65,7 +65,7 @@ export interface Eager {
   scope<Result>(body: () => Result): Result;
   /** @throws GpuError GPU_STALE_SLOT */
   free(tensor: EagerTensor): void;
-  /** Frees everything; the backend stays open. Closing twice is allowed. */
+  /** Frees everything; the backend must be open, and stays so. Closing twice is allowed. */
   close(): void;
 }
 

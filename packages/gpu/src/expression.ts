@@ -114,8 +114,10 @@ const [add, multiply, divide, exp, erf] =
 const negate: One = (x) => multiply(x, -1);
 /** The f32 before EXP_MAX. */
 const EXP_FINITE_MAX = EXP_MAX - 2 ** -17;
+/** Its exponential is infinite in f64 too. */
+const EXP_INFINITE = 1_024;
 /** The pick changes no result; it ends the gradient where that would be 0 · ∞, and not at NaN. */
-const onePlusExp: One = (x) => add(1, exp(apply('pick', x, EXP_FINITE_MAX, EXP_MAX, x)));
+const onePlusExp: One = (x) => add(1, exp(apply('pick', x, EXP_FINITE_MAX, EXP_INFINITE, x)));
 
 export const element: ElementFunctions = Object.freeze({
   add,

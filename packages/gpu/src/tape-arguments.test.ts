@@ -5,7 +5,9 @@ import { cpu } from './cpu/cpu.js';
 import { crossEntropy } from './cross-entropy.js';
 import { createEager } from './eager.js';
 import { element, expression } from './expression.js';
+import { createTape } from './tape.js';
 import type { Tape, Tensor } from './tensor.js';
+import { runOracle } from './testing/index.js';
 import { slice, transpose } from './views.js';
 
 type Build = (tape: Tape, a: Tensor) => Tensor;
@@ -34,6 +36,14 @@ test.each(['sigmoid', 'silu'] as const)('%s has a gradient where e^−x overflow
   const far = [-88.722_83, -88.722_84, -89, -200, -3e38];
   const [, slopes] = run([far.length], far, gradientOf(mapOf(name)));
   for (const slope of slopes) expect(Math.abs(slope)).toBeLessThan(1e-30);
+});
+
+test('silu is −0 far to the left, in f64 too', () => {
+  const tape = createTape();
+  const x = tape.input([1]);
+  const { id } = tape.output(mapOf('silu')(tape, x));
+  expect(runOracle(tape.program(), new Map([[x.id, [-1e38]]])).get(id)?.[0]).toBe(-0);
+  expect(run([1], [-1e38], mapOf('silu'))[1]).toEqual([-0]);
 });
 
 test.each(['sigmoid', 'silu'] as const)('the gradient of %s at NaN is NaN', (name) => {

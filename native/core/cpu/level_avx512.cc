@@ -14,7 +14,6 @@ constexpr int kTileRows = 8;
 constexpr int kTileVectors = 3;
 constexpr int kThinRows = 3;
 constexpr int kThinVectors[] = {0, 8, 8, 8};
-constexpr int kPackRowsMinEvicted = 400;
 constexpr int kTransposeBlock = 8;
 
 inline Vector load(const float* from) { return _mm512_loadu_ps(from); }
@@ -56,11 +55,12 @@ inline Vector powerOfTwo(Vector n) {
   return _mm512_castsi512_ps(_mm512_slli_epi32(bits, 23));
 }
 
+inline void storeStreaming(float* to, Vector x) { _mm512_stream_ps(to, x); }
+inline void endStreaming() { _mm_sfence(); }
+
 #include "store.inc"
 
 #include "transpose8.inc"
-
-#include "cached_stores.inc"
 
 #include "kernels.inc"
 

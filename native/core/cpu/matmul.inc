@@ -2,9 +2,9 @@
 
 // Below so many columns a is read too few times to repay packing it.
 constexpr int64_t kPackColumnsMin = 128;
-// The same for rows and b; the level says what it is where the rows of b that a tile reads evict
-// each other.
+// The same for rows and b, and where the rows of b that a tile reads evict each other.
 constexpr int64_t kPackRowsMin = 400;
+constexpr int64_t kPackRowsMinEvicted = 2 * kTileRows + 1;
 // Floats of a block of a that stay in the first cache besides a panel of b, and of a block of b
 // that stays in the second: then a is read in place, a few rows at a time.
 constexpr int64_t kFewRowsFloats = 3072;

@@ -14,7 +14,6 @@ constexpr int kTileRows = 8;
 constexpr int kTileVectors = 3;
 constexpr int kThinRows = 3;
 constexpr int kThinVectors[] = {0, 8, 8, 8};
-constexpr int kPackRowsMinEvicted = 400;
 constexpr int kTransposeBlock = 8;
 
 inline Vector load(const float* from) {

@@ -12,6 +12,8 @@ constexpr bool kPairs = false;
 
 #include "poll.inc"
 
+#include "matmul_lookahead.inc"
+
 #include "matmul_tile.inc"
 
 #include "matmul_pack.inc"

@@ -36,6 +36,8 @@ inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) {
 
 #include "poll.inc"
 
+#include "matmul_lookahead.inc"
+
 #include "matmul_tile.inc"
 
 #include "matmul_pack.inc"

@@ -9,6 +9,8 @@ constexpr int64_t kPackRowsMinEvicted = 2 * kTileRows + 1;
 // that stays in the second: then a is read in place, a few rows at a time.
 constexpr int64_t kFewRowsFloats = 3072;
 constexpr int64_t kNearFloats = 1 << 17;
+// A larger block of b comes from beyond the second cache for every block of a.
+constexpr int64_t kFarFloats = 1 << 18;
 
 void packBlockA(const MatmulTask& task, const Block& block) {
   int64_t i = 0;
@@ -149,20 +151,20 @@ void streamProduct(const MatmulTask& task) {
   Block panel = packedBlock();
   panel.rows = task.m;
   panel.packsA = false;
-  const int64_t tiles = partsOf(task.m, kTileRows);
   const int64_t depth = wholeVectors(partsOf(task.k, partsOf(task.k, kStreamDepth)));
+  // Only whole tiles look ahead, and the last two may share their rows.
+  const int64_t rest = task.m % kTileRows;
+  Lookahead ahead = lookaheadInPlace(task, depth, rest == 0 ? task.m : task.m - rest - kTileRows);
   for (; panel.depthAt < task.k; panel.depthAt += depth) {
     panel.depth = lesser(depth, task.k - panel.depthAt);
     for (panel.column = 0; panel.column < task.n; panel.column += kTileColumns) {
       if (polling.stopsAfter(task.m * kTileColumns * depth)) return;
       panel.columns = lesser(kTileColumns, task.n - panel.column);
       packPanel(task, panel);
-      const float* next = panel.column + kTileColumns < task.n
-                              ? elementB(task, panel.depthAt, panel.column + kTileColumns)
-                              : elementB(task, panel.depthAt + panel.depth, 0);
-      Lookahead ahead = task.transposeB ? lookahead(next, task.strideB, kTileColumns, depth, tiles)
-                                        : lookahead(next, task.strideB, depth, kTileColumns, tiles);
-      runPanel(task, panel, 0, &ahead);
+      ahead.first = panel.column + kTileColumns < task.n
+                        ? elementB(task, panel.depthAt, panel.column + kTileColumns)
+                        : elementB(task, panel.depthAt + panel.depth, 0);
+      runPanel(task, panel, 0, ahead);
     }
   }
   finish(task, 0, task.m);
@@ -178,13 +180,15 @@ void matmul(const MatmulTask& task) {
   block.tileRows = thin ? task.m : kTileRows;
   block.panelColumns = thin ? kThinVectors[task.m] * kW : kTileColumns;
   const int64_t depth = lesser(kBlockDepth, task.k);
-  const bool near = lesser(kBlockColumns, task.n) * depth <= kNearFloats;
+  const int64_t blockFloats = lesser(kBlockColumns, task.n) * depth;
+  const bool near = blockFloats <= kNearFloats;
   block.packsA = task.n >= kPackColumnsMin && !thin && (task.transposeA || !near);
   const bool keepsB =
       task.reuse == Reuse::again && !thin && task.n <= kBlockColumns && task.k <= kBlockDepth;
   const bool evicted = evictsItself(depth, task.strideB);
   const int64_t ownRows = task.m / task.bands.lanes;
   block.packsB = task.transposeB || ownRows >= (evicted ? kPackRowsMinEvicted : kPackRowsMin);
+  const bool looksAhead = block.packsA && block.packsB && blockFloats > kFarFloats;
   for (int64_t column = 0; column < task.n; column += kBlockColumns) {
     block.column = column;
     block.columns = lesser(kBlockColumns, task.n - column);
@@ -199,7 +203,9 @@ void matmul(const MatmulTask& task) {
         if (block.packsA) packBlockA(task, block);
         for (int64_t j = 0; j < block.columns; j += block.panelColumns) {
           if (polling.stopsAfter(block.rows * block.panelColumns * block.depth)) return;
-          runPanel(task, block, j);
+          const int64_t next = j + kTileColumns < block.columns ? j + kTileColumns : 0;
+          const Lookahead ahead = packedLookahead(task.packB + next * block.depth, block.depth);
+          runPanel(task, block, j, looksAhead ? ahead : Lookahead{});
         }
         const bool last = depthAt + block.depth == task.k && column + block.columns == task.n;
         if (last) finish(task, block.row, block.rows);

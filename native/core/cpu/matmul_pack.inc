@@ -6,33 +6,6 @@ inline void prefetchRow(const float* row, int64_t count) {
   for (int64_t line = 0; line < count; line += kLineFloats) __builtin_prefetch(row + line);
 }
 
-// Rows of a matrix that are packed next. Each tile asks for some of their lines, so that they come
-// from memory while it computes.
-struct Lookahead {
-  const float* row = nullptr;
-  int64_t stride = 0, rows = 0, columns = 0;
-  int64_t share = 0;  // lines for each tile
-  int64_t column = 0;
-
-  void step() {
-    for (int64_t line = 0; line < share && rows > 0; line++) {
-      __builtin_prefetch(row + column, 0, 2);
-      column += kLineFloats;
-      if (column < columns) continue;
-      column = 0;
-      row += stride;
-      rows--;
-    }
-  }
-};
-
-inline int64_t partsOf(int64_t count, int64_t size) { return (count + size - 1) / size; }
-
-inline Lookahead lookahead(const float* first, int64_t stride, int64_t rows, int64_t columns,
-                           int64_t tiles) {
-  return {first, stride, rows, columns, partsOf(rows * partsOf(columns, kLineFloats), tiles)};
-}
-
 // to[k * step + i] = from[i * stride + k] for i < rows, k < depth; `readable` rows may be read.
 // Rows are taken in blocks from the last to the first: a block may write past its rows, onto places
 // that later blocks or later k overwrite, and at most kTransposeBlock floats past the end.

@@ -1,9 +1,8 @@
 // Blocks of a matrix product, and a panel of one: what tiles of whole and of partial vectors do.
 
 constexpr int64_t kBlockDepth = 512;
-constexpr int64_t kBlockRows = 96 / kTileRows * kTileRows;
+constexpr int64_t kBlockRows = kBlockTiles * kTileRows;
 constexpr int64_t kBlockColumns = 1024;
-constexpr int64_t kTileColumns = kTileVectors * kW;
 constexpr int64_t kMaxPanelColumns = kMaxVectors * kW;
 constexpr int64_t kPackAFloats = kBlockRows * kBlockDepth + kTransposeBlock;
 constexpr int64_t kPackBFloats = (kBlockColumns + kMaxPanelColumns) * kBlockDepth + kTransposeBlock;
@@ -79,7 +78,7 @@ inline void addResidual(const MatmulTask& task, float* out, int64_t rows, int64_
   }
 }
 
-void runPanel(const MatmulTask& task, const Block& block, int64_t j, Lookahead* ahead = nullptr) {
+void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Lookahead& ahead = {}) {
   const int64_t columns = lesser(block.panelColumns, block.columns - j);
   const int64_t padded = wholeVectors(columns);
   const bool inPlace = !block.packsB && columns == padded;
@@ -105,14 +104,18 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, Lookahead* 
     const int64_t left = block.rows - i;
     const bool halves = !block.packsA && left > kTileRows && left < 2 * kTileRows;
     rows = halves ? left / 2 : lesser(block.tileRows, left);
-    const TileKernel kernel = kTiles.kernels[stepsDepth ? 1 : 0][rows - 1][padded / kW - 1];
+    TileKernel kernel = kTiles.kernels[stepsDepth ? 1 : 0][rows - 1][padded / kW - 1];
+    if (i < ahead.rows && rows == kTileRows) {
+      kernel = kTiles.lookingAhead[stepsDepth ? 1 : 0][padded / kW - 1];
+      tile.ahead = ahead;
+      tile.ahead.first += i * ahead.rowStep;
+    }
     tile.a = block.packsA ? task.packA + i * block.depth
                           : elementA(task, block.row + i, block.depthAt);
     tile.out = task.out + (block.row + i) * task.strideOut + block.column + j;
     tile.next = rows < left
                     ? tile.out + rows * task.strideOut
                     : task.out + block.row * task.strideOut + block.column + j + columns;
-    if (ahead != nullptr) ahead->step();
     if (columns == padded) kernel(tile);
     else runPaddedTile(kernel, tile, rows, columns, padded);
     if (last && task.residual != nullptr) addResidual(task, tile.out, rows, columns);

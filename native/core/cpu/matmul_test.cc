@@ -127,9 +127,13 @@ void blocks() {
   allTransposes(197, 70, 260);
   allTransposes(64, 64, 64);
   allTransposes(63, 65, 8);
-  // Streamed: from 13 to 144 rows, in blocks of k up to 320.
+  // Streamed: from 13 rows (17 with tiles of 8) to 144, in blocks of k up to 320.
   allTransposes(13, 128, 643);
+  allTransposes(17, 128, 643);
+  checkProduct({31, 256, 321, false, false, true, false});
   checkProduct({144, 211, 321, false, true, true, true});
+  // Tiles look ahead in a packed b, whose last panel is narrow.
+  checkProduct({151, 531, 515, false, true, true, true});
   checkProduct({2, 2100, 300, false, true, true, false});
   checkProduct({1, 2100, 300, false, false, true, true});
   checkProduct({9, 2100, 259, false, true, false, false});

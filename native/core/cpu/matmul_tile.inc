@@ -17,6 +17,7 @@ struct Tile {
   bool resume;        // load the sums of the block before
   bool relu;
   const float* next;  // where the next tile's output is
+  Lookahead ahead;    // from the tile's first row on, for a kernel that looks ahead
 };
 
 // Where a step of 1 is known at compile time.
@@ -44,7 +45,7 @@ template <int kVectors>
 
 // All loops over `sums` are flat and unrolled whole: compilers give an array registers only where
 // they see every index early enough, else it passes through memory before and after the chains.
-template <Step kStep, int kRows, int kVectors>
+template <Step kStep, int kRows, int kVectors, bool kLooksAhead = false>
 void tile(const Tile& t) {
   constexpr int kSums = kRows * kVectors;
   const int64_t aRow = kStep == Step::row ? 1 : t.aRow;
@@ -66,6 +67,7 @@ void tile(const Tile& t) {
       __builtin_prefetch(next + line, 1);
     }
     next += t.outStride;
+    if constexpr (kLooksAhead && kStep == Step::depth) prefetchPart(t.ahead, row - 1);
     const int64_t end = lesser(t.depth, k + span);
 #pragma GCC unroll 4
     for (; k < end; k++) {
@@ -75,6 +77,9 @@ void tile(const Tile& t) {
 #pragma GCC unroll 64
       for (int i = 0; i < kSums; i++) {
         sums[i] = fma(spread(a[i / kVectors * aRow]), columns[i % kVectors], sums[i]);
+      }
+      if constexpr (kLooksAhead && kStep == Step::row) {
+        prefetchFar(t.ahead.first + k * kLookaheadFloats);
       }
       a += aDepth;
       b += t.bDepth;
@@ -92,12 +97,18 @@ using TileKernel = void (*)(const Tile&);
 // kernels[step][rows - 1][vectors - 1]; tiles that no path asks for stay null.
 struct TileTable {
   TileKernel kernels[2][kTileRows][kMaxVectors];
+  // Of kTileRows. Kernels of their own, because small products would lose 3 % to the question.
+  TileKernel lookingAhead[2][kTileVectors];
 };
 
 template <int kRows, int kVectors>
 constexpr void fillTiles(TileTable* table) {
   table->kernels[0][kRows - 1][kVectors - 1] = tile<Step::row, kRows, kVectors>;
   table->kernels[1][kRows - 1][kVectors - 1] = tile<Step::depth, kRows, kVectors>;
+  if constexpr (kRows == kTileRows) {
+    table->lookingAhead[0][kVectors - 1] = tile<Step::row, kRows, kVectors, true>;
+    table->lookingAhead[1][kVectors - 1] = tile<Step::depth, kRows, kVectors, true>;
+  }
   if constexpr (kVectors > 1) fillTiles<kRows, kVectors - 1>(table);
 }
 

@@ -1,0 +1,42 @@
+// What tiles ask for while they compute: the panel of b that comes next, into the second cache.
+// Asked for all at once, its lines would hold up the tiles' own loads.
+
+constexpr int64_t kTileColumns = kTileVectors * kW;
+constexpr int64_t kBlockTiles = 96 / kTileRows;
+
+// Each row of the output has its part of the panel, `rowStep` after that of the row before.
+struct Lookahead {
+  const float* first = nullptr;
+  int64_t rows = 0;  // that have a part
+  int64_t rowStep = 0;
+  // Of a panel that is not packed yet, a part is so many pieces of kTileColumns, so far apart.
+  int64_t pieces = 0, pieceStep = 0;
+};
+
+// Of a packed panel, what a tile asks for with each k: the tiles of a block then cover it.
+constexpr int64_t kLookaheadFloats = kTileColumns / kBlockTiles;
+
+inline int64_t partsOf(int64_t count, int64_t size) { return (count + size - 1) / size; }
+
+inline Lookahead packedLookahead(const float* panel, int64_t depth) {
+  return {panel, kBlockTiles * kTileRows, depth * kLookaheadFloats / kTileRows};
+}
+
+// Of a panel where it lies in b, for tiles of `rows` rows in all; `first` is left to the caller.
+inline Lookahead lookaheadInPlace(const MatmulTask& task, int64_t depth, int64_t rows) {
+  if (task.transposeB) {
+    return {nullptr, kTileColumns, task.strideB, partsOf(depth, kTileColumns), kTileColumns};
+  }
+  const int64_t pieces = partsOf(depth, rows);
+  return {nullptr, partsOf(depth, pieces), pieces * task.strideB, pieces, task.strideB};
+}
+
+inline void prefetchFar(const float* at) { __builtin_prefetch(at, 0, 2); }
+
+inline void prefetchPart(const Lookahead& ahead, int64_t row) {
+  const float* piece = ahead.first + row * ahead.rowStep;
+#pragma GCC unroll 1
+  for (int64_t i = 0; i < ahead.pieces; i++, piece += ahead.pieceStep) {
+    for (int64_t line = 0; line < kTileColumns; line += kLineFloats) prefetchFar(piece + line);
+  }
+}

@@ -38,12 +38,14 @@ inline V expBounded(V x) {
 }
 
 // 2^n in two factors, so that subnormal results are rounded once. At the limits the result is 0
-// and infinity already.
+// and infinity already. Below the lower one, where every masked score is, a factor is 0: a product
+// that underflows takes Intel's processors some hundred cycles.
 template <typename V>
 inline V expOf(V x) {
   const auto [p, n] = expParts(atLeast(atMost(x, spreadAs(x, kExpMax)), spreadAs(x, kExpMin)));
   const V half = roundDown(mul(n, spreadAs(x, 0.5f)));
-  return mul(mul(p, powerOfTwo(half)), powerOfTwo(sub(n, half)));
+  const V kept = pickGreater(spreadAs(x, kExpMin), x, spreadAs(x, 0.0f), p);
+  return mul(mul(kept, powerOfTwo(half)), powerOfTwo(sub(n, half)));
 }
 
 inline uint32_t bitsOf(float x) {

@@ -13,6 +13,11 @@ struct Span {
   }
 };
 
+// Of state that is subnormal, 0.
+inline Vector flush(Vector x) {
+  return pickGreater(spread(0x1p-126f), magnitude(x), spread(0.0f), x);
+}
+
 void sgd(const SgdTask& task) {
   const Vector rate = spread(task.hyper[0]);
   const Vector momentum = spread(task.hyper[1]);
@@ -21,7 +26,7 @@ void sgd(const SgdTask& task) {
     const Span span{i, lesser(kW, task.count - i)};
     const Vector p = span.read(task.parameter);
     const Vector kept = add(mul(momentum, span.read(task.velocity)), span.read(task.gradient));
-    const Vector velocity = add(kept, mul(decay, p));
+    const Vector velocity = flush(add(kept, mul(decay, p)));
     span.write(task.nextVelocity, velocity);
     span.write(task.nextParameter, sub(p, mul(rate, velocity)));
   }
@@ -49,8 +54,8 @@ void adamw(const AdamwTask& task) {
   const auto update = [=](Span span, auto writeMoment) {
     const Vector p = span.read(task.parameter);
     const Vector g = span.read(task.gradient);
-    const Vector first = add(mul(beta1, span.read(task.first)), mul(rest1, g));
-    const Vector second = add(mul(beta2, span.read(task.second)), mul(mul(rest2, g), g));
+    const Vector first = flush(add(mul(beta1, span.read(task.first)), mul(rest1, g)));
+    const Vector second = flush(add(mul(beta2, span.read(task.second)), mul(mul(rest2, g), g)));
     const Vector step = div(mul(first, scale1), add(mul(squareRoot(second), scale2), epsilon));
     writeMoment(task.nextFirst, first);
     writeMoment(task.nextSecond, second);

@@ -11,16 +11,29 @@ float* lineIn(std::vector<float>& floats) {
   return floats.data() + -reinterpret_cast<uintptr_t>(floats.data()) % 64 / sizeof(float);
 }
 
+float flush(float x) { return std::fabs(x) < 0x1p-126f ? 0 : x; }
+
+// Every fifth element has no gradient, and state that this step leaves on either side of the least
+// normal number.
+void decay(std::vector<float>* gradient, std::vector<float>* state, float sign) {
+  for (size_t i = 0; i < state->size(); i += 5) {
+    (*gradient)[i] = 0;
+    (*state)[i] = (i % 2 == 0 ? 1 : sign) * (i % 3 == 0 ? 0x1p-125f : 0x1p-126f);
+  }
+}
+
 void sgd(int64_t count) {
   const auto size = static_cast<size_t>(count);
-  const std::vector<float> p = withSpecials(1, count);
-  const std::vector<float> g = withSpecials(2, count);
-  const std::vector<float> v = withSpecials(3, count);
+  std::vector<float> p = withSpecials(1, count);
+  std::vector<float> g = withSpecials(2, count);
+  std::vector<float> v = withSpecials(3, count);
+  decay(&g, &v, -1);
+  decay(&p, &v, -1);  // nor a decay of its weight
   const float hyper[4] = {0.1f, 0.9f, 0.01f, 0};
   std::vector<float> nextP, nextV;
   for (size_t i = 0; i < size; i++) {
     const float kept = hyper[1] * v[i] + g[i];
-    nextV.push_back(kept + hyper[2] * p[i]);
+    nextV.push_back(flush(kept + hyper[2] * p[i]));
     nextP.push_back(p[i] - hyper[0] * nextV[i]);
   }
   forEachLevel([&](const Level& level) {
@@ -35,18 +48,20 @@ void sgd(int64_t count) {
 void adamw(int64_t count, size_t firstAt = 0, size_t secondAt = 0) {
   const auto size = static_cast<size_t>(count);
   const std::vector<float> p = withSpecials(1, count);
-  const std::vector<float> g = withSpecials(2, count);
-  const std::vector<float> m = withSpecials(3, count);
+  std::vector<float> g = withSpecials(2, count);
+  std::vector<float> m = withSpecials(3, count);
   std::vector<float> v = withSpecials(4, count);
   for (float& x : v) x = x * x;
+  decay(&g, &m, -1);
+  decay(&g, &v, 1);
   const float hyper[8] = {1e-3f, 0.9f, 0.999f, 1e-8f, 0.01f, 10, 31.638584f, 0};
   const float rest1 = 1.0f - hyper[1];
   const float rest2 = 1.0f - hyper[2];
   const float shrink = hyper[0] * hyper[4];
   std::vector<float> nextP, nextM, nextV;
   for (size_t i = 0; i < size; i++) {
-    nextM.push_back(hyper[1] * m[i] + rest1 * g[i]);
-    nextV.push_back(hyper[2] * v[i] + rest2 * g[i] * g[i]);
+    nextM.push_back(flush(hyper[1] * m[i] + rest1 * g[i]));
+    nextV.push_back(flush(hyper[2] * v[i] + rest2 * g[i] * g[i]));
     const float step = nextM[i] * hyper[5] / (std::sqrt(nextV[i]) * hyper[6] + hyper[3]);
     nextP.push_back(p[i] - shrink * p[i] - hyper[0] * step);
   }

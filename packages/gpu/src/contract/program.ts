@@ -317,6 +317,7 @@ export type Op =
    * One SGD step into other memory (NUMERICS-N7). All but `hyper` have one shape.
    * velocity' = momentum·velocity + gradient + weightDecay·parameter;
    * parameter' = parameter − learningRate·velocity'.
+   * A velocity' below 2^−126 in size is +0, as moments of `adamw` are.
    * `hyper` f32 (4) = learningRate, momentum, weightDecay, 0.
    */
   | {
@@ -334,6 +335,8 @@ export type Op =
    * first' = beta1·first + (1 − beta1)·g; second' = beta2·second + ((1 − beta2)·g)·g;
    * step = (first'·h5) / (√second'·h6 + epsilon);
    * parameter' = (p − (learningRate·weightDecay)·p) − learningRate·step.
+   * A first' or second' below 2^−126 in size is +0. Without gradients it would decay to a subnormal
+   * number and stay there, on which a processor may take a hundred cycles for each operation.
    * `hyper` f32 (8) = learningRate, beta1, beta2, epsilon, weightDecay, h5 = 1/(1−beta1^t),
    * h6 = 1/√(1−beta2^t), 0.
    */

@@ -5,6 +5,10 @@
 
 const f = Math.fround;
 
+function flush(state: number): number {
+  return Math.abs(state) < 2 ** -126 ? 0 : state;
+}
+
 export interface SgdVectors {
   readonly parameter: Float32Array;
   readonly gradient: Float32Array;
@@ -21,7 +25,7 @@ export function sgdStep(vectors: SgdVectors, count: number): void {
   for (let i = 0; i < count; i += 1) {
     const p = parameter[i] as number;
     const carried = f(f(momentum * (velocity[i] as number)) + (gradient[i] as number));
-    const v = f(carried + f(weightDecay * p));
+    const v = flush(f(carried + f(weightDecay * p)));
     nextVelocity[i] = v;
     nextParameter[i] = p - f(learningRate * v);
   }
@@ -51,8 +55,8 @@ export function adamwStep(vectors: AdamwVectors, count: number): void {
   for (let i = 0; i < count; i += 1) {
     const p = parameter[i] as number;
     const g = gradient[i] as number;
-    const m = f(f(beta1 * (first[i] as number)) + f(rest1 * g));
-    const v = f(f(beta2 * (second[i] as number)) + f(f(rest2 * g) * g));
+    const m = flush(f(f(beta1 * (first[i] as number)) + f(rest1 * g)));
+    const v = flush(f(f(beta2 * (second[i] as number)) + f(f(rest2 * g) * g)));
     const root = f(f(f(Math.sqrt(v)) * secondCorrection) + epsilon);
     const step = f(f(m * firstCorrection) / root);
     nextFirst[i] = m;

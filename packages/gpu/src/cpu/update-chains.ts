@@ -7,11 +7,11 @@ import { element, inputTerm, traceTerms } from '../expression.js';
  * have more inputs than a `map` may have, for each hyperparameter is one, broadcast.
  */
 
-const { add, subtract, multiply, divide, squareRoot } = element;
+const { add, subtract, multiply, divide, squareRoot, pick } = element;
 
 /** Of parameter, gradient, velocity and `hyper`; gives nextParameter and nextVelocity. */
 export const sgdChain: Expression = trace((p, g, velocity, learningRate, momentum, decay) => {
-  const v = add(add(multiply(momentum, velocity), g), multiply(decay, p));
+  const v = flush(add(add(multiply(momentum, velocity), g), multiply(decay, p)));
   return [subtract(p, multiply(learningRate, v)), v];
 });
 
@@ -20,13 +20,17 @@ export const adamwChain: Expression = trace((
   p, g, first, second,
   learningRate, beta1, beta2, epsilon, weightDecay, firstCorrection, secondCorrection,
 ) => {
-  const m = add(multiply(beta1, first), multiply(subtract(1, beta1), g));
-  const v = add(multiply(beta2, second), multiply(multiply(subtract(1, beta2), g), g));
+  const m = flush(add(multiply(beta1, first), multiply(subtract(1, beta1), g)));
+  const v = flush(add(multiply(beta2, second), multiply(multiply(subtract(1, beta2), g), g)));
   const root = add(multiply(squareRoot(v), secondCorrection), epsilon);
   const step = divide(multiply(m, firstCorrection), root);
   const decayed = subtract(p, multiply(multiply(learningRate, weightDecay), p));
   return [subtract(decayed, multiply(learningRate, step)), m, v];
 });
+
+function flush(state: Term): Term {
+  return pick(2 ** -126, state, pick(state, -(2 ** -126), 0, state), state);
+}
 
 function trace(build: (...inputs: Term[]) => readonly Term[]): Expression {
   const inputs = Array.from({ length: build.length }, (_, index) => inputTerm(index));

@@ -1,4 +1,5 @@
 import type { Op } from '../contract.js';
+import type { KernelBuilder, Value } from '../kernel/builder.js';
 import { runElementKernel } from './element-kernel.js';
 import type { Lowering } from './step.js';
 
@@ -12,6 +13,10 @@ export function lowerUpdate(to: Lowering, op: Op & { kind: 'sgd' | 'adamw' }): v
   else runAdamw(to, op);
 }
 
+function flush(k: KernelBuilder, state: Value<'f32'>): Value<'f32'> {
+  return k.select(k.less(k.absolute(state), 2 ** -126), k.constant('f32', 0), state);
+}
+
 function runSgd(to: Lowering, { kind: name, ...values }: Op & { kind: 'sgd' }): void {
   const buffers = {
     parameter: REAL, gradient: REAL, velocity: REAL, hyper: REAL,
@@ -23,7 +28,7 @@ function runSgd(to: Lowering, { kind: name, ...values }: Op & { kind: 'sgd' }): 
     const hyper = (at: number) => k.load(of.hyper, at);
     const p = k.load(of.parameter, i);
     const carried = k.add(k.multiply(hyper(1), k.load(of.velocity, i)), k.load(of.gradient, i));
-    const v = k.add(carried, k.multiply(hyper(2), p));
+    const v = flush(k, k.add(carried, k.multiply(hyper(2), p)));
     k.store(of.nextVelocity, i, v);
     k.store(of.nextParameter, i, k.subtract(p, k.multiply(hyper(0), v)));
   });
@@ -40,14 +45,14 @@ function runAdamw(to: Lowering, { kind: name, ...values }: Op & { kind: 'adamw' 
     const hyper = (at: number) => k.load(of.hyper, at);
     const [learningRate, beta1, beta2] = [hyper(0), hyper(1), hyper(2)];
     const [p, g] = [k.load(of.parameter, i), k.load(of.gradient, i)];
-    const m = k.add(
+    const m = flush(k, k.add(
       k.multiply(beta1, k.load(of.first, i)),
       k.multiply(k.subtract(1, beta1), g),
-    );
-    const v = k.add(
+    ));
+    const v = flush(k, k.add(
       k.multiply(beta2, k.load(of.second, i)),
       k.multiply(k.multiply(k.subtract(1, beta2), g), g),
-    );
+    ));
     const root = k.add(k.multiply(k.squareRoot(v), hyper(6)), hyper(3));
     const step = k.divide(k.multiply(m, hyper(5)), root);
     const decayed = k.subtract(p, k.multiply(k.multiply(learningRate, hyper(4)), p));

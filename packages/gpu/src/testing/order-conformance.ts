@@ -225,6 +225,35 @@ const mapSpecials: Case = {
   },
 };
 
+const decayedState: Case = {
+  name: 'NUMERICS-N7: state of an optimiser that decays below the least normal number is 0',
+  run: ({ backend }) => {
+    const state = repeat([4, 2, 1.5, 1, 0, -1, -1.5, -2, -4].map((x) => x * 2 ** -126));
+    const halved = repeat([2, 1, 0, 0, 0, 0, 0, -1, -2].map((x) => x * 2 ** -126));
+    const zeros = state.map(() => 0);
+    const nextState = (op: Op, hyper: readonly number[], ...states: readonly number[][]) => {
+      const given = [zeros, zeros, ...states, hyper];
+      const values = [
+        ...given.map(({ length }) => f32('input', length)),
+        ...[zeros, ...states].map(({ length }) => f32('output', length)),
+      ];
+      const outputs = runOnce(backend, { values, ops: [op] }, inputs(...given));
+      return states.map((_, i) => Array.from(outputOf(outputs, given.length + 1 + i)));
+    };
+    const read = { parameter: 0, gradient: 1 };
+    const sgd: Op = {
+      kind: 'sgd', ...read, velocity: 2, hyper: 3, nextParameter: 4, nextVelocity: 5,
+    };
+    assert.deepEqual(nextState(sgd, [1, 0.5, 0, 0], state), [halved]);
+    const adamw: Op = {
+      kind: 'adamw', ...read, first: 2, second: 3, hyper: 4,
+      nextParameter: 5, nextFirst: 6, nextSecond: 7,
+    };
+    const moments = nextState(adamw, [1, 0.5, 0.5, 1, 0, 1, 1, 0], state, state.map(Math.abs));
+    assert.deepEqual(moments, [halved, halved.map(Math.abs)]);
+  },
+};
+
 const mapPlaces: Case = {
   name: 'NUMERICS-N2: an element of a map has the same bits wherever it stands',
   run: ({ backend }) => {
@@ -296,6 +325,7 @@ export const orderConformance: readonly Case[] = Object.freeze([
   notFiniteProduct,
   elementwiseSpecials,
   mapSpecials,
+  decayedState,
   mapPlaces,
   crossEntropySpecials,
   argmaxSpecials,

@@ -247,12 +247,16 @@ function argmax(program: Program, op: Op & { kind: 'argmax' }, read: Read): Floa
   });
 }
 
+function flush(state: number): number {
+  return Math.abs(state) < 2 ** -126 ? 0 : state;
+}
+
 function sgd(op: Op & { kind: 'sgd' }, read: Read): [ValueId, Float64Array][] {
   const [learningRate = 0, momentum = 0, weightDecay = 0] = read(op.hyper);
   const parameter = read(op.parameter);
   const gradient = read(op.gradient);
   const velocity = read(op.velocity).map(
-    (v, i) => momentum * v + at(gradient, i) + weightDecay * at(parameter, i),
+    (v, i) => flush(momentum * v + at(gradient, i) + weightDecay * at(parameter, i)),
   );
   const next = parameter.map((p, i) => p - learningRate * at(velocity, i));
   return [[op.nextVelocity, velocity], [op.nextParameter, next]];
@@ -262,8 +266,10 @@ function adamw(op: Op & { kind: 'adamw' }, read: Read): [ValueId, Float64Array][
   const hyper = read(op.hyper);
   const [learningRate = 0, beta1 = 0, beta2 = 0, epsilon = 0, weightDecay = 0] = hyper;
   const gradient = read(op.gradient);
-  const first = read(op.first).map((m, i) => beta1 * m + (1 - beta1) * at(gradient, i));
-  const second = read(op.second).map((v, i) => beta2 * v + (1 - beta2) * at(gradient, i) ** 2);
+  const first = read(op.first).map((m, i) => flush(beta1 * m + (1 - beta1) * at(gradient, i)));
+  const second = read(op.second).map(
+    (v, i) => flush(beta2 * v + (1 - beta2) * at(gradient, i) ** 2),
+  );
   const next = read(op.parameter).map((p, i) => {
     const root = Math.sqrt(at(second, i)) * at(hyper, 6) + epsilon;
     const step = (at(first, i) * at(hyper, 5)) / root;

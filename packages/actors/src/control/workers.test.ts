@@ -59,6 +59,7 @@ function staged() {
     checks: 'development', cpus: [],
     outside: { cluster: undefined, pinning: undefined, scheduler: undefined, tracer: undefined },
   } as const;
+  const lost: string[] = [];
   const workers = new Workers({
     data: {
       ...fixed, turnReportMs: 20, turnLimitMs: 5_000, stackMiB: 4, workerHeapMiB: 64,
@@ -77,7 +78,7 @@ function staged() {
     onOwnInDoubt: () => undefined,
     onOwnDoubt: () => true,
     onMainInDoubt: () => undefined,
-    onLost: () => undefined,
+    onLost: (_, text) => lost.push(text),
   });
   workers.start();
   for (const { say } of started) say({ kind: 'ready' });
@@ -88,7 +89,7 @@ function staged() {
     words[block + sendActor] = index;
     words[block + sendSlot] = slot;
   };
-  return { started, looks, events, sends, actors, time, elusive, silent, system };
+  return { started, looks, events, lost, sends, actors, time, elusive, silent, system };
 }
 
 test('WORKERS-2: what a dead worker was sending is looked after by and by', async () => {
@@ -186,4 +187,14 @@ test('WORKERS-6: a successor that is never ready is replaced, by one with more t
   expect([await startedAfter(44_000), await startedAfter(2_000)]).toEqual([4, 5]);
   started[4]?.say({ kind: 'ready' });
   expect(await startedAfter(1_000_000)).toBe(5);
+});
+
+test('WORKERS-6: the third successor in a row that is never ready ends the system', async () => {
+  const { started, lost, time } = staged();
+  started[0]?.exit();
+  await time.run(134_000);
+  expect(lost).toEqual([]);
+  await time.run(1_000_000);
+  expect(lost).toEqual(['a successor was not ready after 65000 ms']);
+  expect(started).toHaveLength(5);
 });

@@ -12,7 +12,8 @@
  * WORKERS-5: a doubt is kept until it is settled or the system stops. After LOOKS_MAX looks in vain
  *   the others go first, and it is taken up again after a pause; the first time, an event says so.
  * WORKERS-6: a successor that is not ready in time is ended as stuck, since it runs code of a user
- *   (modules, a tracer) where no watchdog looks. Each next one has more time.
+ *   (modules, a tracer) where no watchdog looks. Each next one has more time; after
+ *   STUCK_SUCCESSORS_MAX the system gives up, for all other successions wait meanwhile.
  */
 import type { Clock, Thread, Threads, Timer, Timers } from '@ganglion/runtime/contract';
 import type { ExitReason } from '../contract/behaviour.js';
@@ -40,6 +41,7 @@ const LOSSES_MAX = 100;
 const LOSS_WINDOW_MS = 60_000;
 /** For the first successor, beyond the limit of a turn. */
 const SUCCESSION_LIMIT_MS = 20_000;
+const STUCK_SUCCESSORS_MAX = 3;
 const LOOKS_MAX = 100;
 const LOOKS_PAUSE_MS = 100;
 const SEED_STEP = 2 ** 16;
@@ -226,7 +228,8 @@ export class Workers {
     this.#endLooks();
     const losses = this.#losses.add(clock.monotonicMs(), LOSS_WINDOW_MS);
     const before = this.#succession?.worker === worker ? this.#succession : undefined;
-    const isLost = losses > LOSSES_MAX || (before?.doubts.length ?? 0) >= LOSSES_MAX;
+    const successorsMax = reason === 'stuck' ? STUCK_SUCCESSORS_MAX : LOSSES_MAX;
+    const isLost = losses > LOSSES_MAX || (before?.doubts.length ?? 0) >= successorsMax;
     if (this.#stopping || this.#ready < this.#count || isLost) {
       onLost(worker, text);
       return;

@@ -136,7 +136,7 @@ inline bool streams(const MatmulTask& task) {
          (task.transposeB || evictsItself(lesser(kBlockDepth, task.k), task.strideB));
 }
 
-// packBlockB of one panel whose lines were asked for before.
+// packBlockB of one panel that tiles have looked ahead to.
 inline void packPanel(const MatmulTask& task, const Block& panel) {
   if (task.transposeB || panel.columns < kTileColumns) return packBlockB(task, panel);
   const float* from = elementB(task, panel.depthAt, panel.column);

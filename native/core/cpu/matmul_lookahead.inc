@@ -14,7 +14,7 @@ struct Lookahead {
 };
 
 // Of a packed panel, what a tile asks for with each k: the tiles of a block then cover it.
-constexpr int64_t kLookaheadFloats = kTileColumns / kBlockTiles;
+constexpr int64_t kLookaheadFloats = (kTileColumns + kBlockTiles - 1) / kBlockTiles;
 
 inline int64_t partsOf(int64_t count, int64_t size) { return (count + size - 1) / size; }
 
@@ -23,6 +23,7 @@ inline Lookahead packedLookahead(const float* panel, int64_t depth) {
 }
 
 // Of a panel where it lies in b, for tiles of `rows` rows in all; `first` is left to the caller.
+// Fewer than kTileColumns rows cover a part of a transposed one: packTransposed asks for the rest.
 inline Lookahead lookaheadInPlace(const MatmulTask& task, int64_t depth, int64_t rows) {
   if (task.transposeB) {
     return {nullptr, kTileColumns, task.strideB, partsOf(depth, kTileColumns), kTileColumns};

@@ -13,10 +13,12 @@ struct Span {
   }
 };
 
-// Of state that is subnormal, 0.
-inline Vector flush(Vector x) {
-  return pickGreater(spread(0x1p-126f), magnitude(x), spread(0.0f), x);
+// `tiny` where x is below the least normal number in size, else `other`.
+inline Vector whereTiny(Vector x, Vector tiny, Vector other) {
+  return pickGreater(spread(0x1p-126f), magnitude(x), tiny, other);
 }
+
+inline Vector flush(Vector x) { return whereTiny(x, spread(0.0f), x); }
 
 void sgd(const SgdTask& task) {
   const Vector rate = spread(task.hyper[0]);
@@ -55,7 +57,8 @@ void adamw(const AdamwTask& task) {
     const Vector p = span.read(task.parameter);
     const Vector g = span.read(task.gradient);
     const Vector first = flush(add(mul(beta1, span.read(task.first)), mul(rest1, g)));
-    const Vector second = flush(add(mul(beta2, span.read(task.second)), mul(mul(rest2, g), g)));
+    const Vector squares = add(mul(beta2, span.read(task.second)), mul(mul(rest2, g), g));
+    const Vector second = whereTiny(first, flush(squares), squares);
     const Vector step = div(mul(first, scale1), add(mul(squareRoot(second), scale2), epsilon));
     writeMoment(task.nextFirst, first);
     writeMoment(task.nextSecond, second);

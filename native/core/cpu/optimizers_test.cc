@@ -13,13 +13,9 @@ float* lineIn(std::vector<float>& floats) {
 
 float flush(float x) { return std::fabs(x) < 0x1p-126f ? 0 : x; }
 
-// Every fifth element has no gradient, and state that this step leaves on either side of the least
-// normal number.
-void decay(std::vector<float>* gradient, std::vector<float>* state, float sign) {
-  for (size_t i = 0; i < state->size(); i += 5) {
-    (*gradient)[i] = 0;
-    (*state)[i] = (i % 2 == 0 ? 1 : sign) * (i % 3 == 0 ? 0x1p-125f : 0x1p-126f);
-  }
+// Gives every fifth element these numbers in turn.
+void plant(std::vector<float>* into, const std::vector<float>& numbers) {
+  for (size_t i = 0; i < into->size(); i += 5) (*into)[i] = numbers[i / 5 % numbers.size()];
 }
 
 void sgd(int64_t count) {
@@ -27,8 +23,9 @@ void sgd(int64_t count) {
   std::vector<float> p = withSpecials(1, count);
   std::vector<float> g = withSpecials(2, count);
   std::vector<float> v = withSpecials(3, count);
-  decay(&g, &v, -1);
-  decay(&p, &v, -1);  // nor a decay of its weight
+  plant(&p, {0});
+  plant(&g, {0});
+  plant(&v, {0x1p-126f, -0x1p-126f, 0x1p-125f});
   const float hyper[4] = {0.1f, 0.9f, 0.01f, 0};
   std::vector<float> nextP, nextV;
   for (size_t i = 0; i < size; i++) {
@@ -52,8 +49,9 @@ void adamw(int64_t count, size_t firstAt = 0, size_t secondAt = 0) {
   std::vector<float> m = withSpecials(3, count);
   std::vector<float> v = withSpecials(4, count);
   for (float& x : v) x = x * x;
-  decay(&g, &m, -1);
-  decay(&g, &v, 1);
+  plant(&g, {0});
+  plant(&m, {0x1p-126f, -0x1p-126f, 0x1p-125f});
+  plant(&v, {0x1p-126f, 0x1p-125f});
   const float hyper[8] = {1e-3f, 0.9f, 0.999f, 1e-8f, 0.01f, 10, 31.638584f, 0};
   const float rest1 = 1.0f - hyper[1];
   const float rest2 = 1.0f - hyper[2];
@@ -61,7 +59,8 @@ void adamw(int64_t count, size_t firstAt = 0, size_t secondAt = 0) {
   std::vector<float> nextP, nextM, nextV;
   for (size_t i = 0; i < size; i++) {
     nextM.push_back(flush(hyper[1] * m[i] + rest1 * g[i]));
-    nextV.push_back(flush(hyper[2] * v[i] + rest2 * g[i] * g[i]));
+    const float squares = hyper[2] * v[i] + rest2 * g[i] * g[i];
+    nextV.push_back(nextM[i] == 0 ? flush(squares) : squares);
     const float step = nextM[i] * hyper[5] / (std::sqrt(nextV[i]) * hyper[6] + hyper[3]);
     nextP.push_back(p[i] - shrink * p[i] - hyper[0] * step);
   }

@@ -335,8 +335,8 @@ export type Op =
    * first' = beta1·first + (1 − beta1)·g; second' = beta2·second + ((1 − beta2)·g)·g;
    * step = (first'·h5) / (√second'·h6 + epsilon);
    * parameter' = (p − (learningRate·weightDecay)·p) − learningRate·step.
-   * A first' or second' below 2^−126 in size is +0. Without gradients it would decay to a subnormal
-   * number and stay there, on which a processor may take a hundred cycles for each operation.
+   * A first' below 2^−126 in size is +0, and where first' is 0 so is such a second'. Without
+   * gradients they would decay to subnormal numbers and stay there, which slows processors down.
    * `hyper` f32 (8) = learningRate, beta1, beta2, epsilon, weightDecay, h5 = 1/(1−beta1^t),
    * h6 = 1/√(1−beta2^t), 0.
    */

@@ -56,7 +56,8 @@ export function adamwStep(vectors: AdamwVectors, count: number): void {
     const p = parameter[i] as number;
     const g = gradient[i] as number;
     const m = flush(f(f(beta1 * (first[i] as number)) + f(rest1 * g)));
-    const v = flush(f(f(beta2 * (second[i] as number)) + f(f(rest2 * g) * g)));
+    const squares = f(f(beta2 * (second[i] as number)) + f(f(rest2 * g) * g));
+    const v = m === 0 ? flush(squares) : squares;
     const root = f(f(f(Math.sqrt(v)) * secondCorrection) + epsilon);
     const step = f(f(m * firstCorrection) / root);
     nextFirst[i] = m;

@@ -21,15 +21,21 @@ export const adamwChain: Expression = trace((
   learningRate, beta1, beta2, epsilon, weightDecay, firstCorrection, secondCorrection,
 ) => {
   const m = flush(add(multiply(beta1, first), multiply(subtract(1, beta1), g)));
-  const v = flush(add(multiply(beta2, second), multiply(multiply(subtract(1, beta2), g), g)));
+  const squares = add(multiply(beta2, second), multiply(multiply(subtract(1, beta2), g), g));
+  const v = whereTiny(m, flush(squares), squares);
   const root = add(multiply(squareRoot(v), secondCorrection), epsilon);
   const step = divide(multiply(m, firstCorrection), root);
   const decayed = subtract(p, multiply(multiply(learningRate, weightDecay), p));
   return [subtract(decayed, multiply(learningRate, step)), m, v];
 });
 
+/** `tiny` where x is below the least normal number in size, else `other`. */
+function whereTiny(x: Term, tiny: Term | number, other: Term): Term {
+  return pick(2 ** -126, x, pick(x, -(2 ** -126), tiny, other), other);
+}
+
 function flush(state: Term): Term {
-  return pick(2 ** -126, state, pick(state, -(2 ** -126), 0, state), state);
+  return whereTiny(state, 0, state);
 }
 
 function trace(build: (...inputs: Term[]) => readonly Term[]): Expression {

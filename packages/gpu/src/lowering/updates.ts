@@ -49,10 +49,11 @@ function runAdamw(to: Lowering, { kind: name, ...values }: Op & { kind: 'adamw' 
       k.multiply(beta1, k.load(of.first, i)),
       k.multiply(k.subtract(1, beta1), g),
     ));
-    const v = flush(k, k.add(
+    const squares = k.add(
       k.multiply(beta2, k.load(of.second, i)),
       k.multiply(k.multiply(k.subtract(1, beta2), g), g),
-    ));
+    );
+    const v = k.select(k.equal(m, 0), flush(k, squares), squares);
     const root = k.add(k.multiply(k.squareRoot(v), hyper(6)), hyper(3));
     const step = k.divide(k.multiply(m, hyper(5)), root);
     const decayed = k.subtract(p, k.multiply(k.multiply(learningRate, hyper(4)), p));

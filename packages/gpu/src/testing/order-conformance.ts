@@ -226,8 +226,9 @@ const mapSpecials: Case = {
 };
 
 const decayedState: Case = {
-  name: 'NUMERICS-N7: state of an optimiser that decays below the least normal number is 0',
-  run: ({ backend }) => {
+  name: 'KERNELS-K5: state of an optimiser that decays below the least normal number is 0',
+  run: (subject) => {
+    const { backend } = subject;
     const state = repeat([4, 2, 1.5, 1, 0, -1, -1.5, -2, -4].map((x) => x * 2 ** -126));
     const halved = repeat([2, 1, 0, 0, 0, 0, 0, -1, -2].map((x) => x * 2 ** -126));
     const zeros = state.map(() => 0);
@@ -249,8 +250,12 @@ const decayedState: Case = {
       kind: 'adamw', ...read, first: 2, second: 3, hyper: 4,
       nextParameter: 5, nextFirst: 6, nextSecond: 7,
     };
-    const moments = nextState(adamw, [1, 0.5, 0.5, 1, 0, 1, 1, 0], state, state.map(Math.abs));
-    assert.deepEqual(moments, [halved, halved.map(Math.abs)]);
+    const hyper = [1, 0.5, 0.5, 1, 0, 1, 1, 0];
+    const squares = state.map(Math.abs);
+    assert.deepEqual(nextState(adamw, hyper, state, squares), [halved, halved.map(Math.abs)]);
+    if (!keeps('subnormal')(subject)) return;
+    const [, kept] = nextState(adamw, hyper, zeros.map(() => 1), squares);
+    assert.deepEqual(kept, squares.map((x) => x / 2), 'a second moment that divides a step');
   },
 };
 

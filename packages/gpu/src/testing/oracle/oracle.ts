@@ -267,9 +267,10 @@ function adamw(op: Op & { kind: 'adamw' }, read: Read): [ValueId, Float64Array][
   const [learningRate = 0, beta1 = 0, beta2 = 0, epsilon = 0, weightDecay = 0] = hyper;
   const gradient = read(op.gradient);
   const first = read(op.first).map((m, i) => flush(beta1 * m + (1 - beta1) * at(gradient, i)));
-  const second = read(op.second).map(
-    (v, i) => flush(beta2 * v + (1 - beta2) * at(gradient, i) ** 2),
-  );
+  const second = read(op.second).map((v, i) => {
+    const squares = beta2 * v + (1 - beta2) * at(gradient, i) ** 2;
+    return at(first, i) === 0 ? flush(squares) : squares;
+  });
   const next = read(op.parameter).map((p, i) => {
     const root = Math.sqrt(at(second, i)) * at(hyper, 6) + epsilon;
     const step = (at(first, i) * at(hyper, 5)) / root;

@@ -65,3 +65,19 @@ test('adamw, in its first step and in a later one', () => {
     expect(plain.nextParameter.some(Number.isNaN)).toBe(false);
   }
 });
+
+test('state on both sides of the least normal number', () => {
+  const tiny = (stream: number) => copied(numbers(stream).map((x) => x * 2 ** -124));
+  const options = { learningRate: 0.01, beta1: 0.9, beta2: 0.9, epsilon: 1e-8, weightDecay: 0 };
+  const read = { parameter: numbers(1), gradient: numbers(2).fill(0), nextParameter: numbers(3) };
+  const [wasm, plain] = [kernels, plainKernels].map((of) => {
+    const next = { nextVelocity: numbers(4), nextFirst: numbers(4), nextSecond: numbers(4) };
+    const hyper = copied(sgdHyper({ learningRate: 0.1, momentum: 0.9, weightDecay: 0 }));
+    of.sgd(COUNT)({ ...read, ...next, hyper, velocity: tiny(5) });
+    const moments = { first: tiny(5), second: copied(tiny(6).map(Math.abs)) };
+    of.adamw(COUNT)({ ...read, ...next, ...moments, hyper: copied(adamwHyper(options, 1)) });
+    return next;
+  });
+  expect(wasm).toEqual(plain);
+  expect(plain?.nextSecond).toContain(0);
+});

@@ -37,7 +37,7 @@ test('ACTORS-I2: message ids are unique, and rise on each thread', async () => {
     expect(words[at + slot.idNode]).toBe(0);
     const high = words[at + slot.idSequenceHigh] ?? 0;
     const sequence = high * 2 ** 32 + ((words[at + slot.idSequenceLow] ?? 0) >>> 0);
-    ids.push({ thread: words[at + slot.idThread] ?? 0, sequence });
+    ids.push({ thread: system.memory.slots.holder(number), sequence });
   }
   expect(ids.length).toBe(240);
   expect(new Set(ids.map(({ thread, sequence }) => `${thread}.${sequence}`)).size).toBe(240);

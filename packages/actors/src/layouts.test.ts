@@ -32,11 +32,11 @@ describe('layouts', () => {
     }
   });
 
-  test('LAYOUT-3: words of a thread that others write have a line of their own', () => {
+  test('LAYOUT-3: words of a thread that others write have a pair of lines of their own', () => {
     const { offset } = ThreadBlock;
     expect(offset.inbox).toBeLessThan(LINE);
     const firsts = [offset.stealRequest, offset.runnable, offset.turnSequence, offset.sendPasses];
-    expect(firsts).toEqual([LINE, 2 * LINE, 3 * LINE, 4 * LINE]);
+    expect(firsts).toEqual([2 * LINE, 4 * LINE, 6 * LINE, 7 * LINE]);
   });
 
   test('sections of equal elements keep their lines', () => {

@@ -5,15 +5,12 @@
  * LAYOUT-2: `u32` fields are plain. In ActorBlock they belong to the thread named by `owner`, in
  *   MessageSlot to the thread that holds the slot, in ThreadBlock to the thread itself.
  * LAYOUT-3: words that other threads write share no cache line with words that only the owner
- *   writes.
+ *   writes. In ThreadBlock not even a pair of lines, which Intel's cores fetch together.
  */
 import { struct } from '@ganglion/runtime/layout';
 import type { Struct } from '@ganglion/runtime/layout';
 
-/**
- * A message: 64-byte header and 256 inline bytes (SPEC Message). The id is {node, thread,
- * sequence}.
- */
+/** SPEC Message: 64-byte header and 256 inline bytes. The id is {node, thread, sequence}. */
 export const MessageSlot = struct(320, {
   /** Link of the list, stack or pool that holds the slot. */
   next: 'i32',
@@ -21,7 +18,8 @@ export const MessageSlot = struct(320, {
   /** Microseconds since the system started, from the sender's coarse clock (ACTORS-T3). */
   timestamp: 'i64',
   idNode: 'u32',
-  idThread: 'u32',
+  /** The pool's word. It names the thread of the id (STAMP-3). */
+  holder: 'u32',
   idSequenceLow: 'u32',
   idSequenceHigh: 'u32',
   fromLow: 'u32',
@@ -144,7 +142,7 @@ export const StandInHeap = struct(64, {
 });
 
 /** A thread of the system: main 1, control 2, scheduler workers from 3. */
-export const ThreadBlock = struct(320, {
+export const ThreadBlock = struct(512, {
   /** 1 while the thread sleeps in libuv. */
   sleeping: 'i32',
   /** Actors that became ready from another thread. */
@@ -153,7 +151,10 @@ export const ThreadBlock = struct(320, {
   inbox: 'i32',
   /** Actors that are handed over to this thread (ACTORS-O1). */
   handed: 'i32',
-  reservedShared: ['u8', 48],
+  /** The last post that made an actor ready, and its sender (READY-1). */
+  hintSlot: 'i32',
+  hintSender: 'i32',
+  reservedShared: ['u8', 104],
   /**
    * Index of the thread that asks this one for actors, or 0 (ACTORS-S2). Read after every turn, so
    * it is on no line that senders write.
@@ -161,10 +162,10 @@ export const ThreadBlock = struct(320, {
   stealRequest: 'i32',
   /** 1 when the watchdog has found the worker in a turn, until it looks at its clock (PACE-2). */
   isLookDue: 'i32',
-  reservedRequest: ['u8', 56],
+  reservedRequest: ['u8', 120],
   /** Runnable actors at the last pass of the loop. Idle workers read it. */
   runnable: 'i32',
-  reservedRunnable: ['u8', 60],
+  reservedRunnable: ['u8', 124],
   /** Rises at the start and at the end of every turn: odd = in a turn. */
   turnSequence: 'i32',
   turnActor: 'i32',

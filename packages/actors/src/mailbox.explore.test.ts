@@ -67,8 +67,6 @@ const HEAP_WORDS = plan.sections.actorHeaps.elementWords;
 const FREE = plan.sections.freeActors.word;
 const FREE_CAPACITY = indexQueueCapacity(REAL.blockCount);
 const SLOTS_EACH = 8;
-/** Words that nobody reads. */
-const HOLDERS = plan.sections.slotControl.word;
 const OWNER = FIRST_WORKER_THREAD;
 const OTHER = FIRST_WORKER_THREAD + 1;
 
@@ -80,7 +78,7 @@ const dealt = (words: Int32Array) => (thread: number, list: Int32Array): object 
     list[0] = words[linkOf(slot)] ?? 0;
     return slot;
   };
-  return { take, give: () => undefined, places: { list, holders: HOLDERS, taken: 0, free: 0 } };
+  return { take, give: () => undefined, places: { list, taken: 0, free: 0 } };
 };
 
 function linkOf(slot: number): number {

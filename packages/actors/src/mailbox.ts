@@ -127,7 +127,7 @@ export class Mailboxes {
     this.jumps = new JumpPointers(own);
     const lives = this.words[this.threadBlock + ThreadBlock.word.lives];
     this.notices = new Notices(memory, thread, lives);
-    this.stamp = new Stamp({ words: this.words, own, node: memory.node, thread, lives });
+    this.stamp = new Stamp({ words: this.words, own, node: memory.node, lives });
     this.handoffs = new Handoffs(this);
     this.posts = compilePosts(this, {
       actorHeaps: sections.actorHeaps.word,

@@ -104,7 +104,7 @@ export function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
   const words = (name: SectionName, count: number) => ({ name, count, elementBytes: 4 });
   return planRegion<SectionName>([
     { name: 'system', count: 1, elementBytes: SystemBlock.size },
-    { name: 'threads', count: threads, elementBytes: ThreadBlock.size },
+    { name: 'threads', count: threads, elementBytes: ThreadBlock.size, alignBytes: 128 },
     { name: 'privateBlocks', count: threads, elementBytes: PrivateBlock.size },
     { name: 'behaviours', count: MAX_BEHAVIOURS, elementBytes: BehaviourEntry.size },
     { name: 'letters', count: threads, elementBytes: ThreadLetters.size },
@@ -168,6 +168,7 @@ export class SystemMemory {
       slots: sections.slots.word,
       strideWords: sections.slots.elementWords,
       linkWord: MessageSlot.word.next,
+      holderWord: MessageSlot.plain.holder,
       control: sections.slotControl.word,
       keep: keptChunks(sizes.slots, sections.threads.count),
       rosterWord: MessageSlot.offset.inline / 4,

@@ -4,6 +4,7 @@
  * STAMP-1 (ACTORS-I2): an id is {node, thread, sequence}; the sequence rises with each message, and
  *   a successor's is ahead of all that the dead thread can have used.
  * STAMP-2 (SERIES-1): another id, and another sender, end a series.
+ * STAMP-3: a thread stamps only slots that it holds, so one word says both.
  */
 import { MessageSlot } from './layouts.js';
 import { PrivateBlock } from './private-block.js';
@@ -21,10 +22,9 @@ const LOW_RANGE = 2 ** 32;
 /** 2^32 × this many messages, of one thread before another has its index. */
 const SEQUENCES_A_LIFE = 2 ** 16;
 
-/** True if the message at word `at` is of a successor of the thread that left a doubt. */
-export function isOfSuccessor(words: Int32Array, at: number, { dead, lives }: Doubt): boolean {
-  const since = (words[at + MessageSlot.plain.idSequenceHigh] - lives * SEQUENCES_A_LIFE) | 0;
-  return words[at + MessageSlot.plain.idThread] === dead && since >= 0;
+/** True if the message at word `at`, whose holder left a doubt, is of a successor. */
+export function isOfSuccessor(words: Int32Array, at: number, { lives }: Doubt): boolean {
+  return ((words[at + MessageSlot.plain.idSequenceHigh] - lives * SEQUENCES_A_LIFE) | 0) >= 0;
 }
 
 /** Whose stamp it is. */
@@ -34,7 +34,6 @@ export interface StampParts {
   /** The thread's private block. */
   readonly own: Int32Array;
   readonly node: number;
-  readonly thread: number;
   /** Threads that had this index before. */
   readonly lives: number;
 }
@@ -42,19 +41,18 @@ export interface StampParts {
 /** See the file's header. One for each thread. */
 export class Stamp {
   /**
-   * A header's words from `timestamp` to `fromHigh`, but for the sequence, which is the last
-   * message's.
+   * A header's words from `timestamp` to `fromHigh`, but for the holder, and for the sequence,
+   * which is the last message's.
    */
   readonly own: Int32Array;
   private readonly block: Int32Array;
   private readonly words: Int32Array;
 
-  constructor({ words, own, node, thread, lives }: StampParts) {
+  constructor({ words, own, node, lives }: StampParts) {
     this.own = own.subarray(STAMP, STAMP + WORDS);
     this.block = own;
     this.words = words;
     this.own[MessageSlot.plain.idNode - FIRST] = node;
-    this.own[MessageSlot.plain.idThread - FIRST] = thread;
     this.own[SEQUENCE_HIGH] = lives * SEQUENCES_A_LIFE;
   }
 
@@ -82,7 +80,6 @@ export class Stamp {
     words[to] = own[0];
     words[to + 1] = own[1];
     words[to + 2] = own[2];
-    words[to + 3] = own[3];
     words[to + SEQUENCE_LOW] = own[SEQUENCE_LOW];
     words[to + SEQUENCE_HIGH] = own[SEQUENCE_HIGH];
     words[to + FROM_LOW] = own[FROM_LOW];

@@ -117,6 +117,8 @@ function reserve(
 export function deliver(thread: ActorThread, slot: number, low: number, high: number): void {
   const { words, mail } = thread;
   const at = thread.payloadWord(slot) - INLINE_WORD;
+  // Its actor may have moved since it was taken (STAMP-3).
+  thread.memory.slots.transfer(slot, thread.index);
   mail.stamp.write(at);
   words[at + FROM_LOW] = low;
   words[at + FROM_LOW + 1] = high;

@@ -99,9 +99,10 @@ export class TracedThread extends ActorThread {
     const position = (words[at + header.message] & SERIES) === 0 ? 0 : words[at + POSITION];
     const sequenceLow = (words[at + header.idSequenceLow] >>> 0) + position;
     const sequence = (sequenceHigh & SEQUENCE_MASK) * LOW_RANGE + sequenceLow;
+    const thread = this.memory.slots.holder((at - this.mail.slotBase) / SLOT_WORDS);
     const life = sequenceHigh >>> LIFE_SHIFT;
     return {
-      id: `${ownNode(this)}.${words[at + header.idThread]}.${life}.${sequence}`,
+      id: `${ownNode(this)}.${thread}.${life}.${sequence}`,
       message: program?.messages[words[at + header.message] & MESSAGE_MASK].name ?? 'a message',
       kind: words[at + header.askThread] === 0 ? 'tell' : 'ask',
       from: fromLow === 0 ? undefined : this.#actor(fromLow, words[at + header.fromHigh]),

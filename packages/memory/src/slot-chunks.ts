@@ -34,7 +34,14 @@ export interface PoolMemory {
   readonly chunks: IndexQueue;
   /** First word of the table of queued slots' links (SLOT-POOL-6). */
   readonly queuedLinks: number;
+  /** The holder word of slot 0, and the words from one slot's to the next. */
   readonly holders: number;
+  readonly holderStride: number;
+}
+
+/** Where a slot's holder word is. */
+export function holderOf({ holders, holderStride }: PoolMemory, slot: number): number {
+  return holders + slot * holderStride;
 }
 
 /** The holder word of the slots that are queued in this epoch. */
@@ -50,7 +57,7 @@ function queuedLink(memory: PoolMemory, first: number, position: number, slot: n
 
 /** Takes a chunk out of the queue and makes its slots this holder's; 0 if none is queued. */
 export function takeChunk(memory: PoolMemory, holder: number): number {
-  const { words, chunks, link, stride, roster, holders } = memory;
+  const { words, chunks, link, stride, roster } = memory;
   const first = chunks.take();
   if (first === INDEX_NONE) return 0;
   const list = first | ((words[queuedLink(memory, first, 0, first)] & ~SLOT_MASK) + ONE);
@@ -59,28 +66,28 @@ export function takeChunk(memory: PoolMemory, holder: number): number {
     rest = words[queuedLink(memory, first, position, slot)];
     words[link + slot * stride] = rest;
     if (roster !== 0) words[roster + slot * stride] = 0;
-    words[holders + slot] = holder;
+    words[holderOf(memory, slot)] = holder;
   }
   return list;
 }
 
 /** Marks the slots of a list as queued and queues it. */
 export function putChunk(memory: PoolMemory, list: number): void {
-  const { words, link, stride, holders } = memory;
+  const { words, link, stride } = memory;
   const queued = queuedMark(memory);
   const first = list & SLOT_MASK;
   for (let rest = list, position = 0; rest !== 0; position++) {
     const slot = rest & SLOT_MASK;
     rest = words[link + slot * stride];
     words[queuedLink(memory, first, position, slot)] = rest;
-    words[holders + slot] = queued;
+    words[holderOf(memory, slot)] = queued;
   }
   memory.chunks.put(first);
 }
 
 /** Makes a list of up to 64 slots that nobody used before; 0 if there are none. */
 export function useNewSlots(memory: PoolMemory, holder: number): number {
-  const { words, count, used, link, stride, holders } = memory;
+  const { words, count, used, link, stride } = memory;
   for (;;) {
     const first = Atomics.load(words, used);
     const last = Math.min(count, first + SLOT_CHUNK);
@@ -89,7 +96,7 @@ export function useNewSlots(memory: PoolMemory, holder: number): number {
     let list = 0;
     for (let slot = last; slot > first; slot--) {
       words[link + slot * stride] = list;
-      words[holders + slot] = holder;
+      words[holderOf(memory, slot)] = holder;
       list = slot | ((list & ~SLOT_MASK) + ONE);
     }
     return list;

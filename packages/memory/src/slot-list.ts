@@ -10,11 +10,10 @@ export const SLOT_CHUNK = 64;
 
 /**
  * Where a thread's end keeps what `take` and `give` touch, for generated code that does their first
- * branches itself: `list[0]` is the list of free slots, `words[holders + slot]` a holder word.
+ * branches itself, in a layout with a `holderWord`: `list[0]` is the list of free slots.
  */
 export interface SlotPoolPlaces {
   readonly list: Int32Array;
-  readonly holders: number;
   /** Holder words of this thread: of a slot in use, and of a free one. */
   readonly taken: number;
   readonly free: number;

@@ -112,6 +112,19 @@ describe('a slot pool', () => {
     expect([pool.holder(slot), pool.isTaken(slot)]).toEqual([9, false]);
   });
 
+  it('SLOT-POOL-3: keeps the holders in the slots, if those have a word for it', () => {
+    const [words, slots] = [new Int32Array(wordsFor(100)), slotPoolWords(100)];
+    const pool = createSlotPool(words, {
+      count: 100, control: 0, slots, strideWords: STRIDE_WORDS, linkWord: 1, holderWord: 3,
+    });
+    const [giver, taker] = [pool.thread(0), pool.thread(6)];
+    for (const slot of takeAll(giver)) giver.give(slot);
+    giver.flush();
+    const held = takeAll(taker).map((n) => [pool.holder(n), words[slots + n * STRIDE_WORDS + 3]]);
+    expect(held).toEqual(numbers(100).map(() => [6, taker.places.taken]));
+    expect(words.subarray(slots - 112, slots).some(Boolean)).toBe(false);
+  });
+
   it('refuses a slot that is free already', () => {
     const end = newPool(10).thread(0);
     const slot = end.take();

@@ -2,7 +2,7 @@
  * A pool of `count` equal slots in shared memory. Every thread keeps a private list of free slots
  * and exchanges them with the others in chunks of 64 (ACTORS-O6).
  *
- * Owns the contents of free slots, the holder table and the queue of chunks. Does not own a taken
+ * Owns the contents of free slots, the holder words and the queue of chunks. Does not own a taken
  * slot's contents, and does not decide what becomes of the slots that a dead thread had in its
  * hands: `adopt` asks.
  *
@@ -20,13 +20,13 @@
  * adoption tells it from the chunks that really are queued by giving those a new epoch.
  * SLOT-POOL-6: who takes a chunk follows no link inside its slots (slot-chunks.ts).
  *
- * Threads: one `SlotPoolThread` per thread index, used by that thread only. The holder table may be
+ * Threads: one `SlotPoolThread` per thread index, used by that thread only. Holder words may be
  * read by anybody; another thread's words may change under the reader.
  */
 import assert from 'node:assert/strict';
 import { MemoryError } from './errors.js';
 import { createIndexQueue, indexQueueCapacity, indexQueueWords } from './index-queue.js';
-import { putChunk, QUEUED, queuedMark, takeChunk, useNewSlots } from './slot-chunks.js';
+import { holderOf, putChunk, QUEUED, queuedMark, takeChunk, useNewSlots } from './slot-chunks.js';
 import type { PoolMemory } from './slot-chunks.js';
 import { SlotList } from './slot-list.js';
 import type { SlotPoolPlaces } from './slot-list.js';
@@ -69,6 +69,11 @@ export interface SlotPoolLayout {
    * zeroed when a chunk comes from another thread, which fetches its cache line. @default none
    */
   readonly rosterWord?: number;
+  /**
+   * Index, inside a slot, of its holder word, which only the pool writes. For slots that go from
+   * core to core: a line of the table is written by all who have one of its 16. @default none
+   */
+  readonly holderWord?: number;
 }
 
 const { slotMask: SLOT_MASK, one: ONE, chunk: CHUNK_BITS } = SlotList;
@@ -143,7 +148,7 @@ function tableWords(count: number): number {
  * none.
  */
 export function createSlotPool(words: Int32Array, layout: SlotPoolLayout): SlotPool {
-  const { count, control } = layout;
+  const { count, control, holderWord } = layout;
   if (!Number.isSafeInteger(count) || count < 1) {
     throw new MemoryError('MEMORY_OPTION_INVALID',
       `a slot pool's count is ${count}, must be an integer from 1`);
@@ -169,7 +174,8 @@ export function createSlotPool(words: Int32Array, layout: SlotPoolLayout): SlotP
     passes: control + LINE_WORDS,
     chunks: createIndexQueue(words, { word: control + LINE_WORDS + PASS_WORDS, capacity }),
     queuedLinks: queueEnd,
-    holders: queueEnd + tableWords(count),
+    holders: holderWord === undefined ? queueEnd + tableWords(count) : layout.slots + holderWord,
+    holderStride: holderWord === undefined ? 1 : layout.strideWords,
   };
   return Object.freeze({
     count,
@@ -178,14 +184,14 @@ export function createSlotPool(words: Int32Array, layout: SlotPoolLayout): SlotP
       return new ThreadEnd(shared, index, list);
     },
     transfer(slot: number, thread: number): void {
-      words[shared.holders + slot] = TAKEN | (thread + 1);
+      words[holderOf(shared, slot)] = TAKEN | (thread + 1);
     },
     holder(slot: number): number {
-      const holder = words[shared.holders + slot];
+      const holder = words[holderOf(shared, slot)];
       return (holder & QUEUED) === 0 ? (holder & ~TAKEN) - 1 : -1;
     },
     isTaken(slot: number): boolean {
-      return (words[shared.holders + slot] & TAKEN) !== 0;
+      return (words[holderOf(shared, slot)] & TAKEN) !== 0;
     },
     unused(): number {
       return count - Atomics.load(words, shared.used);
@@ -208,7 +214,6 @@ class ThreadEnd implements SlotPoolThread {
   private readonly words: Int32Array;
   private readonly link: number;
   private readonly stride: number;
-  private readonly holders: number;
   private readonly free: number;
   private readonly taken: number;
   private readonly pass: number;
@@ -226,13 +231,11 @@ class ThreadEnd implements SlotPoolThread {
     this.words = memory.words;
     this.link = memory.link;
     this.stride = memory.stride;
-    this.holders = memory.holders;
     this.free = index + 1;
     this.taken = TAKEN | (index + 1);
     this.pass = memory.passes + index;
     this.memory = memory;
-    const { holders, taken, free } = this;
-    this.places = Object.freeze({ list, holders, taken, free });
+    this.places = Object.freeze({ list, taken: this.taken, free: this.free });
     this.usedAtOpen = 0;
     if ((Atomics.load(memory.words, this.pass) & 1) !== 0) this.passed();
   }
@@ -250,13 +253,14 @@ class ThreadEnd implements SlotPoolThread {
     const words = this.words;
     const slot = list & SLOT_MASK;
     this.list[0] = words[this.link + slot * this.stride];
-    words[this.holders + slot] = this.taken;
+    words[holderOf(this.memory, slot)] = this.taken;
     return slot;
   }
 
   give(slot: number): void {
     const words = this.words;
-    if ((words[this.holders + slot] & TAKEN) === 0) assert.fail(`slot ${slot} is free already`);
+    if ((words[holderOf(this.memory, slot)] & TAKEN) === 0)
+      assert.fail(`slot ${slot} is free already`);
     this.giveFree(slot);
   }
 
@@ -291,9 +295,9 @@ class ThreadEnd implements SlotPoolThread {
     const present = queuedMark(this.memory);
     let found = 0;
     for (let slot = 1; slot <= this.usedAtOpen; slot++) {
-      const holder = words[this.holders + slot];
+      const holder = words[holderOf(this.memory, slot)];
       if (holder === (TAKEN | (dead + 1))) {
-        words[this.holders + slot] = this.taken;
+        words[holderOf(this.memory, slot)] = this.taken;
         inHand(slot);
       } else if (holder === dead + 1 || isLost(holder, present)) {
         this.giveFree(slot);
@@ -314,7 +318,7 @@ class ThreadEnd implements SlotPoolThread {
       list = 0;
     }
     words[this.link + slot * this.stride] = list;
-    words[this.holders + slot] = this.free;
+    words[holderOf(this.memory, slot)] = this.free;
     this.list[0] = slot | ((list & ~SLOT_MASK) + ONE);
   }
 

@@ -41,25 +41,22 @@ export function slotWord(mail: Mailboxes, slot: string): string {
 
 /** Takes the first slot of the list in `free`, which is not empty: `slot`, at word `at`. */
 export function takeSlot(mail: Mailboxes): string {
-  const { holders, taken } = mail.slots.places;
+  const { taken } = mail.slots.places;
   return `const slot = ${slotIn(mail, 'free')};
     const at = ${slotWord(mail, 'slot')};
     ${own.freeSlots} = words[at + ${next}];
-    words[slot + ${holders}] = ${taken};`;
+    ${header.holder} = ${taken};`;
 }
 
-/**
- * Gives back `slot`, at word `at`. It does not look whether the slot is taken: other threads write
- * to that line of the holders, and the look was a twentieth of `actors/big`.
- */
+/** Gives back `slot`, at word `at`, which is taken. */
 export function giveSlot(mail: Mailboxes): string {
-  const { holders, free } = mail.slots.places;
+  const { free } = mail.slots.places;
   const { slotMask, one, chunk } = SlotList;
   return `const free = ${own.freeSlots};
     if (free >= ${chunk}) slots.give(slot);
     else {
       words[at + ${next}] = free;
-      words[${holders} + slot] = ${free};
+      ${header.holder} = ${free};
       ${own.freeSlots} = slot | ((free & ${~slotMask}) + ${one});
     }`;
 }

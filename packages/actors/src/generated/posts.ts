@@ -170,11 +170,13 @@ function jumpPointer(): string {
 
 /** Notices.makeReady. */
 function makeReady(mail: Mailboxes): string {
-  const { readyStack, sleeping } = ThreadBlock.word;
+  const { hintSender, hintSlot, readyStack, sleeping } = ThreadBlock.word;
   return `const owner = atomics.load(block + ${word.owner});
   if (owner === 0) return ${Posted.unowned};
   if (atomics.compareExchange(block + ${word.ready}, 0, owner + ${mail.notices.pusher}) === 0) {
     const thread = ${mail.threads} + owner * ${ThreadBlock.size / 4};
+    words[thread + ${hintSlot}] = slot;
+    words[thread + ${hintSender}] = ${stamped(fromLow)};
     let expected = -1;
     let seen = words[thread + ${readyStack}];
     while (seen !== expected) {
@@ -194,7 +196,6 @@ function writeSlot(mail: Mailboxes): string {
     ${stamped(idSequenceLow)} = sequence;
     if (sequence === 0) ${stamped(idSequenceHigh)} += 1;
     ${header.idSequenceLow} = sequence;
-    ${header.idThread} = ${mail.thread};
     ${copied.map((n) => `words[at + ${n}] = ${stamped(n)};`).join(' ')}
     ${header.toHigh} = high;
     ${header.message} = form & ${MESSAGE_MASK};

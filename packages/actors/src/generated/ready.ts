@@ -1,12 +1,16 @@
 /**
  * The routines of a worker that empty its ready stack. They do what Notices.takeReady and
  * Scheduler.drainReady do for an actor that has nothing but mail, in the same order.
+ *
+ * READY-1: the hints of a thread name what its next turn may need from another core: a message, and
+ *   the block of its sender, for an answer. Fetched at once, those lines cost one wait, not three.
+ *   They may be anybody's by now: what is read there decides nothing.
  */
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import { SIGNAL_BITS_MASK } from '../notices.js';
 import { schedule } from './lists.js';
-import { actor, blockOf, own, slotWord } from './places.js';
+import { actor, blockOf, own, slotWord, threadOf } from './places.js';
 
 /** See the file's header. */
 export interface ReadyRoutines {
@@ -28,8 +32,14 @@ const { ready, remoteStack, signals } = ActorBlock.word;
  * same time, and not one after the other at the begin of each turn.
  */
 export function readyText(mail: Mailboxes): string {
+  const { hintSender, hintSlot } = threadOf(mail);
   return `function takeReady() {
       let rest = atomics.exchange(${mail.threadBlock + ThreadBlock.word.readyStack}, 0);
+      {
+        const at = ${slotWord(mail, hintSlot)};
+        const block = ${blockOf(mail, hintSender)};
+        ${own.fetched} = words[at] | words[at + ${PAYLOAD}] | ${actor.idHigh};
+      }
       let turned = 0;
       while (rest !== 0) {
         const block = ${blockOf(mail, 'rest')};

@@ -20,7 +20,7 @@ import { IN_BLOCK } from '../value-message.js';
 const BLOCK_WORDS = ActorBlock.size / 4;
 const SLOT_WORDS = MessageSlot.size / 4;
 const { plain, word } = ActorBlock;
-const { next, message, toLow, idThread, idSequenceLow, askThread, replySlot } = MessageSlot.plain;
+const { next, message, toLow, idSequenceLow, askThread, replySlot } = MessageSlot.plain;
 
 /** What was found. */
 export interface LostSlots {
@@ -90,7 +90,7 @@ export class SlotSurvey {
       const to = this.#words[at + toLow];
       const mine = to === 0 ? this.#wasHeld(slot) : this.#isMine(indexOfId(to));
       if (!mine) continue;
-      const thread = this.#words[at + idThread];
+      const thread = slots.holder(slot);
       found.set(slot, { to, thread, sequence: this.#words[at + idSequenceLow] });
     }
     return found;

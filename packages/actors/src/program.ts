@@ -23,6 +23,7 @@ import type {
   ResultKind,
   ValueKind,
 } from './contract/messages.js';
+import { REFERENCE_WORDS } from './references.js';
 import type { References } from './references.js';
 import { ACTOR_HEAP_SIZE_MAX, INLINE_BYTES } from './limits.js';
 import { layoutFields, layoutMessage, refsOf } from './message-layout.js';
@@ -116,7 +117,7 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
     const layout = isValue(request) ? VALUE_LAYOUT : layoutMessage(owner, request);
     if (isReply(kind)) checkResult(owner, kind.result);
     const senders = isValue(request)
-      ? valueSenders(scope, index, !isMovable(behaviour.code))
+      ? valueSenders(scope, { index, isAsked: isReply(kind) }, !isMovable(behaviour.code))
       : fieldsSenders(scope, { layout, index, owner, isAsked: isReply(kind) });
     const bare = !isValue(request) && Object.keys(request).length === 0;
     const message: CompiledMessage = {
@@ -145,7 +146,7 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
       // Its view ends as one that can reply does (TURN-2): else it would take another's buffer.
       isReply: isReply(kind) || layout.buffer !== undefined,
       refs: refsOf(layout),
-      stride: strideOf(layout),
+      stride: isValue(request) ? REFERENCE_WORDS : strideOf(layout),
     });
   }
   const { state } = behaviour.code;
@@ -214,14 +215,18 @@ function fieldsSenders(scope: ProgramScope, message: FieldsMessage): Senders {
 }
 
 /** The senders of an untyped value. @param stays whether the receiver never moves (ACTORS-O7) */
-function valueSenders(scope: ProgramScope, message: number, stays: boolean): Senders {
+function valueSenders(
+  scope: ProgramScope,
+  { index: message, isAsked }: Pick<FieldsMessage, 'index' | 'isAsked'>,
+  stays: boolean,
+): Senders {
   const { references } = scope;
   const open: Opener = stays
     ? (low, high, value) => references.open(low, high, message, value)
     : (low, high, value) => scope.openValue(low, high, message, value);
   const senders = stepwiseSenders(scope, open);
   if (!stays || references.isChecked) return senders;
-  return { ...senders, tell: referenceTeller(scope, references, message) };
+  return { ...senders, tell: referenceTeller(scope, references, message, isAsked) };
 }
 
 /** Senders that go through the thread's `send`, without a generated post. */

@@ -270,6 +270,20 @@ describe('REFERENCE-5', () => {
   });
 });
 
+test('REFERENCE-6: values in a row share slots, and each comes as it was given', async () => {
+  const { system, sender, box } = staged('off');
+  await system.settle();
+  for (const count of [70, 66]) {
+    [given, got] = [Array.from({ length: count }, (_, n) => (n === 5 ? undefined : { n })), []];
+    sender.tell.put({ to: box });
+    system.step(0, 1);
+    expect(kept(system)).toEqual([count, expect.toBeOneOf([2, 3])]);
+    await system.settle();
+    expect(got.map((one, n) => one === given[n])).toEqual(given.map(() => true));
+    expect(kept(system)).toEqual([0, 0]);
+  }
+});
+
 test('REFERENCE-3: a value may be dropped twice, and the slot has no value then', () => {
   const { system } = staged('off');
   const { references } = system.main;

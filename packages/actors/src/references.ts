@@ -16,6 +16,9 @@
  *   and who asked with one has died as well.
  * REFERENCE-5: with development checks a value is refused as on its way to another worker, and
  *   frozen. Without them it is not looked at.
+ * REFERENCE-6: the payload is one word, the message's position in its series (series.ts). The
+ *   values behind the first are in an array of that series: a new value costs V8 less there than in
+ *   an old table.
  */
 import { indexOfId } from './actor-id.js';
 import type { Checks } from './contract/system.js';
@@ -32,10 +35,15 @@ const OWNER = ActorBlock.word.owner;
 /** What a place without a value holds. */
 export const ABSENT: unique symbol = Symbol('absent');
 
+/** Words of a payload (REFERENCE-6). */
+export const REFERENCE_WORDS = 1;
+
 /** See the file's header. */
 export class References {
   /** By slot. Public for generated code. */
   readonly values: unknown[] = [];
+  /** By slot: the values of a series but the first. */
+  private readonly followers: (unknown[] | undefined)[] = [];
   /** Whether values are checked and frozen. */
   readonly isChecked: boolean;
   /** A value by reference could hold a part of it, and outlive it (LENT-2). */
@@ -62,6 +70,7 @@ export class References {
       deepFreeze(value);
     }
     const slot = thread.mail.open(low, high, message | BY_REFERENCE, 0);
+    thread.words[thread.payloadWord(slot)] = 0;
     this.keep(slot, value);
     return slot;
   }
@@ -69,12 +78,20 @@ export class References {
   /** Keeps the value of a slot. */
   keep(slot: number, value: unknown): void {
     const { values } = this;
-    while (values.length <= slot) values.push(ABSENT);
+    while (values.length <= slot) {
+      values.push(ABSENT);
+      this.followers.push(undefined);
+    }
     values[slot] = value;
   }
 
-  /** The value of a slot, which keeps it. @throws ActorsError ACTORS_VALUE_INVALID (REFERENCE-2) */
-  read(slot: number): unknown {
+  /** Keeps the value of the next message of a slot's series. */
+  follow(slot: number, value: unknown): void {
+    (this.followers[slot] ??= []).push(value);
+  }
+
+  /** A value of a slot, which keeps it. @throws ActorsError ACTORS_VALUE_INVALID (REFERENCE-2) */
+  read(slot: number, position = 0): unknown {
     const { values } = this;
     const value = slot < values.length ? values[slot] : ABSENT;
     // The type first: to compare values of any type is a call.
@@ -84,16 +101,19 @@ export class References {
         'a value by reference is not on the thread that handles its message',
       );
     }
-    return value;
+    return position === 0 ? value : (this.followers[slot] as unknown[])[position - 1];
   }
 
-  /** Forgets the value of a slot (REFERENCE-3). */
+  /** Forgets the values of a slot (REFERENCE-3). */
   drop(slot: number): void {
-    if (slot < this.values.length) this.values[slot] = ABSENT;
+    if (slot >= this.values.length) return;
+    this.values[slot] = ABSENT;
+    this.followers[slot] = undefined;
   }
 
   /** Values that are kept. */
   get count(): number {
-    return this.values.filter((value) => value !== ABSENT).length;
+    const firsts = this.values.filter((value) => value !== ABSENT).length;
+    return this.followers.reduce((sum, series) => sum + (series?.length ?? 0), firsts);
   }
 }

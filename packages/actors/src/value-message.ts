@@ -106,7 +106,7 @@ export function readValue(thread: ActorThread, slot: number, isLent: boolean): u
   const { words } = thread;
   const payload = thread.payloadWord(slot);
   const header = words[payload - INLINE_WORD + MESSAGE];
-  if ((header & BY_REFERENCE) !== 0) return thread.references.read(slot);
+  if ((header & BY_REFERENCE) !== 0) return thread.references.read(slot, words[payload]);
   const encoded = payloadIn(thread, slot);
   if (!isLent || payloadKind(header) !== PayloadKind.zeroCopy) return thread.decode(encoded);
   return thread.decode(thread.references.lent.copy(slot, encoded), true);

@@ -128,8 +128,9 @@ export function dispatchOf(
           next = words[block + ${mailboxHead}];
           continue;
         }
-        header &= ${KIND_MASK};
-        reductions = (series[header] ?? compileSeries(header))(self, index, slot, reductions) | 0;
+        header &= ${KIND_MASK | BY_REFERENCE};
+        const kind = header & ${KIND_MASK};
+        reductions = (series[kind] ?? compileSeries(kind))(self, index, slot, reductions) | 0;
         if (reductions < 0) break turn;
         if (reductions === 0 || ${threadOf(mail).isLookDue} !== 0) break;
       }
@@ -188,7 +189,7 @@ export function handleOf(
 
 function valueOf(isLent: boolean): string {
   return `if ((words[at + ${slot.message}] & ${BY_REFERENCE}) !== 0)
-      view.value = references.read(slot);
+      view.value = references.read(slot, words[payload]);
     else {
       ${CHARGE}
       view.value = scope.readValue(slot, ${isLent});

@@ -15,6 +15,7 @@ import type { FieldsLayout } from '../message-layout.js';
 import { OUT_OF_LINE } from '../out-of-line.js';
 import { BY_REFERENCE } from '../phases.js';
 import { ActorRefObject } from '../ref-object.js';
+import { REFERENCE_WORDS } from '../references.js';
 import type { References } from '../references.js';
 import { strideOf } from '../series.js';
 import { compileIn } from './compile.js';
@@ -265,23 +266,33 @@ export function referenceTeller(
   scope: SendScope,
   references: References,
   message: number,
+  isReply: boolean,
 ): Teller {
   const { mail } = scope;
   const form = formOf(message | BY_REFERENCE, 0);
+  const follow = 'words[at] = position; references.follow(slot, value);';
+  const unlessJoined =
+    `if (${own.seriesLow} !== low || lent.isLending || join(low, high, value) !== true)`;
   return compileIn(
     scope,
     { ...postNames(scope), references, values: references.values, lent: references.lent },
-    `return function tell(low, high, value) {
+    `function join(low, high, value) {
+      ${joinOf(mail, message | BY_REFERENCE, REFERENCE_WORDS, follow)}
+    }
+    function post(low, high, value) {
       const block = ${blockOf(mail, 'low')};
       const slot = ${slotIn(mail, own.freeSlots)};
       const isKept = !lent.isLending && ${actor.owner} === ${mail.thread};
-      const posted = isKept ? postTell(low, high, ${form}) : ${Posted.notBegun};
+      const posted = isKept ? postWords(low, high, ${form}, 0, 0) : ${Posted.notBegun};
       if (posted !== ${Posted.notBegun}) {
         if (slot < values.length) values[slot] = value;
         else references.keep(slot, value);
       }
       if (posted === ${Posted.done}) return;
       ${restOf(`scope.send(low, references.open(low, high, ${message}, value));`)}
+    }
+    return function tell(low, high, value) {
+      ${isReply ? '' : unlessJoined} post(low, high, value);
     };`,
   );
 }

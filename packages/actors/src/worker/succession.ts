@@ -183,9 +183,11 @@ export class Succession {
     for (let slot = words[block + plain.mailboxHead]; slot !== 0;) {
       const next = this.#after(slot);
       if (this.#isReference(slot)) {
+        while (hasFollowers(this.#mail, slot)) this.#return(slot);
         if (last === 0) words[block + plain.mailboxHead] = next;
         else words[this.#mail.slotBase + last * SLOT_WORDS + NEXT] = next;
-        this.#return(slot);
+        // Of a series that an activation holds, one message ends with that.
+        if (slot !== words[block + plain.activation]) this.#return(slot);
       } else last = slot;
       slot = next;
     }

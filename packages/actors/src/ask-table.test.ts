@@ -73,6 +73,17 @@ describe('AskTable', () => {
     ]);
   });
 
+  test('ASK-6: the newest ask ends at its deadline, under the timer of an answered one', () => {
+    const { time, table } = tableOf();
+    table.resolveWith(enter(table, 10).ticket, 1);
+    time.advance(5);
+    const { outcome } = enter(table, 10);
+    time.advance(9);
+    expect(outcome).toEqual([]);
+    time.advance(1);
+    expect([outcome, table.pending]).toEqual([['ACTORS_ASK_TIMEOUT'], 0]);
+  });
+
   test('ASK-2: a late reply meets no other ask', () => {
     const { table } = tableOf(10);
     const first = enter(table, 100);

@@ -10,6 +10,8 @@
  *   deadline is found by looking at one ask for each time-out in use.
  * ASK-4: at most half of the places are in use; an ask that finds its place taken goes to the next
  *   number.
+ * ASK-6: the newest ask has its place and its line only when another follows, or the deadlines are
+ *   looked at. Asks that wait for each other need neither.
  */
 import type { Clock, Timer, Timers } from '@ganglion/runtime/contract';
 import { ActorsError } from './errors.js';
@@ -30,26 +32,21 @@ export interface Questions<Q> {
 
 interface Line<Q> {
   readonly timeoutMs: number;
-  first: Place<Q> | undefined;
-  last: Place<Q> | undefined;
+  first: Ask<Q> | undefined;
+  last: Ask<Q> | undefined;
 }
 
-/** One ask, or room for one. */
-class Place<Q> {
-  ticket = 0;
-  isUsed = false;
-  low = 0;
-  question: Q | undefined = undefined;
-  resolve: (result: unknown) => void = nothing;
-  reject: (error: ActorsError) => void = nothing;
-  deadlineMs = 0;
-  line: Line<Q> | undefined = undefined;
-  previous: Place<Q> | undefined = undefined;
-  next: Place<Q> | undefined = undefined;
-}
-
-function nothing(): void {
-  // What a place without an ask settles.
+interface Ask<Q> {
+  readonly ticket: number;
+  readonly low: number;
+  readonly question: Q;
+  readonly timeoutMs: number;
+  readonly deadlineMs: number;
+  readonly resolve: (result: unknown) => void;
+  readonly reject: (error: ActorsError) => void;
+  line: Line<Q> | undefined;
+  previous: Ask<Q> | undefined;
+  next: Ask<Q> | undefined;
 }
 
 /** How a table is made. */
@@ -67,11 +64,12 @@ export const ASK_TIMEOUT_MAX_MS: number = 24 * 3_600_000;
 export class AskTable<Q> {
   /** Of the ask that was entered last. */
   lastDeadlineMs = 0;
-  private readonly clock: Clock;
+  private readonly clock: Pick<Clock, 'monotonicMs'>;
   private readonly timers: Timers;
   private readonly questions: Questions<Q>;
   private readonly capacity: number;
-  private places: Place<Q>[] = newPlaces(PLACES_MIN);
+  private places = newPlaces<Q>(PLACES_MIN);
+  private newest: Ask<Q> | undefined = undefined;
   private waiting = 0;
   private number: number;
   private readonly lines = new Map<number, Line<Q>>();
@@ -81,7 +79,7 @@ export class AskTable<Q> {
   private stopped: (() => ActorsError) | undefined;
 
   constructor(
-    clock: Clock,
+    clock: Pick<Clock, 'monotonicMs'>,
     timers: Timers,
     questions: Questions<Q>,
     { capacity = MAX_PENDING_ASKS, lastTicket = 0 }: AskTableOptions = {},
@@ -108,111 +106,102 @@ export class AskTable<Q> {
     resolve: (result: unknown) => void,
     reject: (error: ActorsError) => void,
   ): number {
-    if (this.stopped !== undefined) throw this.stopped();
-    if (!(timeoutMs > 0) || timeoutMs > ASK_TIMEOUT_MAX_MS) {
-      throw new ActorsError(
-        'ACTORS_OPTION_INVALID',
-        `timeoutMs is ${timeoutMs}; it must be above 0 and at most ${ASK_TIMEOUT_MAX_MS}`,
-      );
-    }
-    const place = this.takePlace();
+    const isValid = timeoutMs > 0 && timeoutMs <= ASK_TIMEOUT_MAX_MS;
+    if (this.stopped !== undefined || !isValid) throw this.stopped?.() ?? invalid(timeoutMs);
+    this.number = (this.number + 1) | 0;
+    if (this.waiting > 0) this.makeRoom();
+    const ticket = this.number;
     const deadlineMs = this.clock.monotonicMs() + timeoutMs;
-    place.low = low;
-    place.question = question;
-    place.resolve = resolve;
-    place.reject = reject;
-    place.deadlineMs = deadlineMs;
+    this.newest = {
+      ticket, low, question, timeoutMs, deadlineMs, resolve, reject,
+      line: undefined, previous: undefined, next: undefined,
+    };
+    this.waiting += 1;
     this.lastDeadlineMs = deadlineMs;
-    this.append(place, timeoutMs);
     if (deadlineMs < this.timerDueMs) this.arm(deadlineMs - timeoutMs);
-    return place.ticket;
+    return ticket;
   }
 
   /** Removes an ask that will not be settled, because its message was never sent. */
   withdraw(ticket: number): void {
-    const place = this.find(ticket);
-    if (place !== undefined) this.remove(place);
+    this.take(ticket);
   }
 
   /** What the question makes of a reply; undefined for a late or repeated one. May throw. */
   decode(ticket: number, slot: number): unknown {
-    const place = this.find(ticket);
-    return place && this.questions.decode(place.question as Q, slot);
+    const ask = this.find(ticket);
+    return ask && this.questions.decode(ask.question, slot);
   }
 
   /** Settles with a value of this thread. */
   resolveWith(ticket: number, result: unknown): void {
-    const place = this.find(ticket);
-    if (place === undefined) return;
-    const { resolve } = place;
-    this.remove(place);
-    resolve(result);
+    this.take(ticket)?.resolve(result);
   }
 
   reject(ticket: number, error: (subject: string) => ActorsError): void {
-    const place = this.find(ticket);
-    if (place !== undefined) this.fail(place, error);
+    const ask = this.take(ticket);
+    ask?.reject(error(this.questions.subject(ask.question, ask.low)));
   }
 
   /** Settles all, and refuses what is entered from now on. */
   failAll(error: () => ActorsError): void {
     this.stopped = error;
     this.timer?.cancel();
-    for (const place of this.places) if (place.isUsed) this.fail(place, error);
+    this.placeNewest();
+    for (const ask of this.places) if (ask !== undefined) this.reject(ask.ticket, error);
   }
 
-  private fail(place: Place<Q>, error: (subject: string) => ActorsError): void {
-    const { reject, low } = place;
-    const subject = this.questions.subject(place.question as Q, low);
-    this.remove(place);
-    reject(error(subject));
-  }
-
-  private takePlace(): Place<Q> {
-    if (this.waiting >= this.capacity) throw this.full();
+  /** Goes on to a number whose place is free (ASK-4). */
+  private makeRoom(): void {
+    if (this.waiting >= this.capacity) {
+      throw new ActorsError(
+        'ACTORS_ASK_LIMIT',
+        `${this.capacity} asks of this thread wait for replies; that is the limit`,
+      );
+    }
+    this.placeNewest();
     if (this.waiting * 2 >= this.places.length) this.grow();
-    const places = this.places;
-    let place: Place<Q>;
-    do {
-      this.number = (this.number + 1) | 0;
-      place = places[this.number & (places.length - 1)] as Place<Q>;
-    } while (place.isUsed);
-    place.isUsed = true;
-    place.ticket = this.number;
-    this.waiting += 1;
-    return place;
-  }
-
-  private full(): ActorsError {
-    return new ActorsError(
-      'ACTORS_ASK_LIMIT',
-      `${this.capacity} asks of this thread wait for replies; that is the limit`,
-    );
+    while (this.places[this.at(this.number)] !== undefined) this.number = (this.number + 1) | 0;
   }
 
   private grow(): void {
     const before = this.places;
     this.places = newPlaces(before.length * 2);
-    for (const place of before) if (place.isUsed) this.places[this.at(place.ticket)] = place;
+    for (const ask of before) if (ask !== undefined) this.places[this.at(ask.ticket)] = ask;
   }
 
   private at(ticket: number): number {
     return ticket & (this.places.length - 1);
   }
 
-  private find(ticket: number): Place<Q> | undefined {
-    const place = this.places[this.at(ticket)] as Place<Q>;
-    return place.isUsed && place.ticket === ticket ? place : undefined;
+  private find(ticket: number): Ask<Q> | undefined {
+    const { newest } = this;
+    if (newest !== undefined && newest.ticket === ticket) return newest;
+    const ask = this.places[this.at(ticket)];
+    return ask !== undefined && ask.ticket === ticket ? ask : undefined;
   }
 
-  private append(place: Place<Q>, timeoutMs: number): void {
-    if (this.line.timeoutMs !== timeoutMs) this.line = this.lineOf(timeoutMs);
+  private take(ticket: number): Ask<Q> | undefined {
+    const ask = this.find(ticket);
+    if (ask === undefined) return undefined;
+    if (ask.line === undefined) this.newest = undefined;
+    else this.unlink(ask, ask.line);
+    this.waiting -= 1;
+    return ask;
+  }
+
+  private placeNewest(): void {
+    const ask = this.newest;
+    if (ask === undefined) return;
+    this.newest = undefined;
+    this.places[this.at(ask.ticket)] = ask;
+    if (this.line.timeoutMs !== ask.timeoutMs) this.line = this.lineOf(ask.timeoutMs);
     const line = this.line;
-    place.line = line;
-    place.previous = line.last;
-    if (line.last === undefined) line.first = place;
-    else line.last.next = place;
-    line.last = place;
+    ask.line = line;
+    ask.previous = line.last;
+    if (line.last === undefined) line.first = ask;
+    else line.last.next = ask;
+    line.last = ask;
   }
 
   private lineOf(timeoutMs: number): Line<Q> {
@@ -226,24 +215,19 @@ export class AskTable<Q> {
     return line;
   }
 
-  private remove(place: Place<Q>): void {
-    const { previous, next } = place;
-    const line = place.line as Line<Q>;
+  private unlink(ask: Ask<Q>, line: Line<Q>): void {
+    const { previous, next } = ask;
     if (previous === undefined) line.first = next;
     else previous.next = next;
     if (next === undefined) line.last = previous;
     else next.previous = previous;
-    place.line = undefined;
-    place.previous = undefined;
-    place.next = undefined;
-    place.question = undefined;
-    place.resolve = nothing;
-    place.reject = nothing;
-    place.isUsed = false;
-    this.waiting -= 1;
+    // Or one that has grown old would keep all later ones from the collector of new objects.
+    ask.next = undefined;
+    this.places[this.at(ask.ticket)] = undefined;
   }
 
   private arm(nowMs: number): void {
+    this.placeNewest();
     this.timer?.cancel();
     this.timer = undefined;
     this.timerDueMs = Infinity;
@@ -257,19 +241,24 @@ export class AskTable<Q> {
 
   private expire(): void {
     const nowMs = this.clock.monotonicMs();
-    for (const { first, timeoutMs } of this.lines.values()) {
-      let place = first;
-      while (place !== undefined && place.deadlineMs <= nowMs) {
-        const { next } = place;
-        this.fail(place, (subject) =>
+    this.placeNewest();
+    for (const [timeoutMs, line] of this.lines) {
+      while (line.first !== undefined && line.first.deadlineMs <= nowMs) {
+        this.reject(line.first.ticket, (subject) =>
           new ActorsError('ACTORS_ASK_TIMEOUT', `${subject} did not reply within ${timeoutMs} ms`));
-        place = next;
       }
     }
     this.arm(nowMs);
   }
 }
 
-function newPlaces<Q>(count: number): Place<Q>[] {
-  return Array.from({ length: count }, () => new Place<Q>());
+function newPlaces<Q>(count: number): (Ask<Q> | undefined)[] {
+  return Array.from({ length: count }, () => undefined);
+}
+
+function invalid(timeoutMs: number): ActorsError {
+  return new ActorsError(
+    'ACTORS_OPTION_INVALID',
+    `timeoutMs is ${timeoutMs}; it must be above 0 and at most ${ASK_TIMEOUT_MAX_MS}`,
+  );
 }

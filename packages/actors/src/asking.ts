@@ -31,23 +31,32 @@ export type Asking = (
 export function createAsking(thread: ActorThread): Asking {
   const { words, doubles, mail, asks, askTimeoutMs, clock } = thread;
   const lastTicket = mail.threadBlock + ThreadBlock.word.lastTicket;
-  return (low, high, message, payload, options) => new Promise((resolve, reject) => {
-    const timeoutMs = (options as AskOptions | undefined)?.timeoutMs ?? askTimeoutMs;
-    // By the time from before a long turn, an ask for another node would have none left (ASKED-3).
-    if (words[thread.blockOf(low) + OWNER] === CONTROL_THREAD && thread.coarseMs !== 0)
-      thread.coarseMs = clock.monotonicMs();
-    const ticket = asks.enter(low, message, timeoutMs, resolve, reject);
-    words[lastTicket] = ticket;
+  return (low, high, message, payload, options) => {
+    // An executor that does nothing else is never allocated.
+    let resolve!: (result: unknown) => void;
+    let reject!: (error: unknown) => void;
+    const promise = new Promise((fulfil, refuse) => {
+      resolve = fulfil;
+      reject = refuse;
+    });
+    let ticket: number | undefined;
     let replySlot = 0;
     try {
-      replySlot = mail.reserve(low);
+      const timeoutMs = (options as AskOptions | undefined)?.timeoutMs ?? askTimeoutMs;
+      // By the time before a long turn, an ask for another node would have none left (ASKED-3).
+      if (words[thread.blockOf(low) + OWNER] === CONTROL_THREAD && thread.coarseMs !== 0)
+        thread.coarseMs = clock.monotonicMs();
+      ticket = asks.enter(low, message, timeoutMs, resolve, reject);
+      words[lastTicket] = ticket;
+      replySlot = mail.posts.takeSlot() || mail.reserve(low);
       words[mail.slotBase + replySlot * SLOT_WORDS + ASK_THREAD] = 0;
       doubles[deadlineAt(mail.slotBase, replySlot)] = asks.lastDeadlineMs;
       message.request(low, high, payload, ticket, replySlot);
     } catch (error) {
-      asks.withdraw(ticket);
+      if (ticket !== undefined) asks.withdraw(ticket);
       if (replySlot !== 0) mail.release(replySlot);
-      throw error;
+      reject(error);
     }
-  });
+    return promise;
+  };
 }

@@ -75,7 +75,8 @@ export function sendReply(
   const passed = passReply(thread, message, result);
   if (words[at + ASK_THREAD] === 0) return;
   words[at + ASK_THREAD] = 0;
-  thread.mail.release(words[at + REPLY_SLOT]);
+  const reserved = words[at + REPLY_SLOT];
+  if (thread.mail.posts.giveSlot(reserved) === 0) thread.mail.release(reserved);
   thread.asks.resolveWith(words[at + ASK_TICKET], passed);
 }
 

@@ -60,6 +60,7 @@ export class RunQueue implements WorkerQueue {
   }
 
   get size(): number {
+    if (this.own[LIMIT] !== 0) return this.inFront;
     return this.inFront + ((this.tail - this.head) | 0) + this.inAhead;
   }
 
@@ -96,6 +97,12 @@ export class RunQueue implements WorkerQueue {
 
   /** The first entry, or 0. */
   pop(): number {
+    const { own } = this;
+    if (own[LIMIT] === 0) return this.popAny();
+    return own[HEAD] === own[TAIL] ? 0 : own[FRONT + (own[HEAD]++ & FRONT_MASK)];
+  }
+
+  private popAny(): number {
     const { own, head, inFront } = this;
     const hasAhead = this.inAhead !== 0;
     const hasOthers = inFront !== 0 || head !== this.tail;

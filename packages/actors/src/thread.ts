@@ -125,7 +125,7 @@ export class ActorThread implements ProgramScope, RefHome {
     this.letters = new DeadLetters(this.words, memory, index, clock);
     const lastTicket = this.words[this.mail.threadBlock + LAST_TICKET];
     this.asks = new AskTable<CompiledMessage>(
-      { ...clock, monotonicMs: () => this.coarseMs || clock.monotonicMs() },
+      { monotonicMs: () => (this.coarseMs === 0 ? clock.monotonicMs() : this.coarseMs) },
       timers,
       {
         subject: ({ name }, low) => `${this.describe(low)}, asked for ${name},`,

@@ -150,7 +150,7 @@ export function dispatchOf(
       if (header > ${KIND_MASK}) scope.finish(slot);
       else {
         words[at + ${slot.toLow}] = 0;
-        ${giveSlot(mail)}
+        ${giveSlot(mail, 'slots.give(slot);')}
       }
       if (self.stopRequested === true) { ${stopped} break turn; }
       if (${threadOf(mail).isLookDue} !== 0) break;

@@ -48,12 +48,12 @@ export function takeSlot(mail: Mailboxes): string {
     ${header.holder} = ${taken};`;
 }
 
-/** Gives back `slot`, at word `at`, which is taken. */
-export function giveSlot(mail: Mailboxes): string {
+/** Gives back `slot`, at word `at`, which is taken. @param full does it for a full list */
+export function giveSlot(mail: Mailboxes, full: string): string {
   const { free } = mail.slots.places;
   const { slotMask, one, chunk } = SlotList;
   return `const free = ${own.freeSlots};
-    if (free >= ${chunk}) slots.give(slot);
+    if (free >= ${chunk}) ${full}
     else {
       words[at + ${next}] = free;
       ${header.holder} = ${free};

@@ -18,9 +18,11 @@ import { appendList, appendStack, refill, schedule } from './lists.js';
 import { actor, blockOf, header, indexIn, own, stamped, takeSlot, threadOf } from './places.js';
 import { readyText } from './ready.js';
 import type { ReadyRoutines } from './ready.js';
+import { slotsText } from './slots.js';
+import type { SlotRoutines } from './slots.js';
 
 /** Posts go to the actor `low`, `high`, and return a `Posted`. Five arguments go in registers. */
-export interface Posts extends ReadyRoutines, BlockRoutines {
+export interface Posts extends ReadyRoutines, BlockRoutines, SlotRoutines {
   /** Tells a message whose payload, if it has one, is in the thread's first free slot already. */
   tell(low: number, high: number, form: number): number;
   /** Tells a message whose payload is these two words. */
@@ -75,7 +77,8 @@ function textOf(mail: Mailboxes): string {
     function request(low, high, form, ticket, replySlot) { ${post(mail, ask, NOT_BEGUN)} }
     function refill(block) { ${refill(mail)} return 0; }
     function appendStack(block, newest) { ${appendStack(mail)} return 0; }
-    ${readyText(mail)}`;
+    ${readyText(mail)}
+    ${slotsText(mail)}`;
 }
 
 /** Does the rest of a post that has begun. False as from Mailboxes.send: `posted` is the slot. */

@@ -17,7 +17,10 @@ const YIELD_MS = 1;
 const SPIN_MS = 0.05;
 /** Looks for work between two looks at the clock: about a microsecond. */
 const LOOKS = 512;
-const SEQUENCE = ThreadBlock.word.turnSequence;
+const { runnable: RUNNABLE, turnSequence: SEQUENCE } = ThreadBlock.word;
+
+/** Why passes end: there was nothing to do, or it is libuv's turn. */
+type Pause = 'idle' | 'due';
 
 /** Who may spin: while not more threads are awake than CPUs. */
 export interface SpinPolicy {
@@ -33,9 +36,8 @@ export class WorkerLoop {
   private readonly sleeper: Sleeper;
   private readonly spin: SpinPolicy;
   private running = true;
-  /** Messages since libuv had its turn, and when it has the next at the latest. */
+  /** Messages since libuv had its turn. */
   private sinceYield = 0;
-  private yieldDueMs = 0;
 
   constructor(thread: ActorThread, scheduler: Scheduler, spin: SpinPolicy) {
     this.thread = thread;
@@ -46,31 +48,20 @@ export class WorkerLoop {
 
   /** Runs until `stop`. */
   async run(): Promise<void> {
-    const { words, mail } = this.thread;
     const { clock, lives } = this.scheduler;
-    const sequence = mail.threadBlock + SEQUENCE;
-    this.yielded(clock.look());
+    const passes = this.createPasses();
+    clock.look();
+    this.yielded();
     while (this.running) {
-      // A pass, for the watchdog: this worker is not stuck (WATCHDOG-1).
-      words[sequence] += 2;
-      const handled = this.scheduler.step(STEP_MESSAGES, this.yieldDueMs);
-      this.sinceYield += handled;
-      const nowMs = clock.pass();
-      this.scheduler.stealing.share(nowMs);
-      if (handled === 0 && this.scheduler.idle) {
-        // What the replies of this step settled goes on first, however many awaits deep.
-        await (lives.isAwaiting ? tick() : Promise.resolve());
+      if ((await passes()) === 'idle') {
+        // What the replies of the last step settled goes on first, however many awaits deep.
+        if (lives.isAwaiting) await tick();
         if (this.scheduler.idle && !this.spinsToWork()) await this.wait();
-      } else if (this.sinceYield >= YIELD_MESSAGES || nowMs >= this.yieldDueMs) {
+      } else {
         clock.leave();
         await immediate();
-        this.yielded(clock.look());
-      } else {
-        // Handlers that wait for a reply of this thread go on here; a microtask costs 41 ns.
-        await Promise.resolve();
-        // The way to `spinsToWork` is longer than another worker takes for its answer.
-        if (this.scheduler.idle && !lives.isAwaiting && this.spin.mayIdleSpin())
-          this.sleeper.glance(LOOKS);
+        clock.look();
+        this.yielded();
       }
     }
   }
@@ -81,16 +72,57 @@ export class WorkerLoop {
     this.thread.mail.notices.wake(this.thread.index);
   }
 
-  private yielded(nowMs: number): void {
+  /**
+   * Passes: steps with a microtask between two, in which handlers go on that wait for a reply of
+   * this thread. Closures, like those of WorkerTurns; and a reaction costs less than an `await`.
+   */
+  private createPasses(): () => Promise<Pause> {
+    const { sleeper, spin, scheduler: { clock, lives, stealing, step } } = this;
+    const { words, mail: { runQueue, threadBlock } } = this.thread;
+    const settled = Promise.resolve();
+    let end: (pause: Pause) => void;
+    let fail: (error: unknown) => void;
+    const pass = (): void => {
+      // For the watchdog: this worker is not stuck (WATCHDOG-1).
+      words[threadBlock + SEQUENCE] += 2;
+      const handled = step(STEP_MESSAGES, true);
+      const runnable = runQueue.size;
+      this.sinceYield += handled;
+      clock.pass();
+      if ((runnable | words[threadBlock + RUNNABLE]) !== 0) stealing.share(clock.lookedMs);
+      if ((handled | runnable) === 0) end('idle');
+      else if (this.sinceYield >= YIELD_MESSAGES || clock.isDue) end('due');
+      else void settled.then(next);
+    };
+    const next = (): void => {
+      try {
+        // The way to `spinsToWork` is longer than another worker takes for its answer.
+        if (runQueue.size === 0 && !lives.isAwaiting && spin.mayIdleSpin()) sleeper.glance(LOOKS);
+        if (this.running) pass();
+        else end('due');
+      } catch (error) {
+        fail(error);
+      }
+    };
+    return () => new Promise((resolve, reject) => {
+      end = resolve;
+      fail = reject;
+      pass();
+    });
+  }
+
+  /** libuv has had its turn, at the last look. */
+  private yielded(): void {
     this.sinceYield = 0;
-    this.yieldDueMs = nowMs + YIELD_MS;
+    this.scheduler.clock.setDue(YIELD_MS);
   }
 
   /** Asks for actors, and looks for work of other threads for a while. True if some has come. */
   private spinsToWork(): boolean {
-    const nowMs = this.scheduler.clock.look();
-    this.scheduler.stealing.ask(nowMs);
-    if (nowMs >= this.yieldDueMs || !this.spin.mayIdleSpin()) return false;
+    const { clock, stealing } = this.scheduler;
+    const nowMs = clock.look();
+    stealing.ask(nowMs);
+    if (clock.isDue || !this.spin.mayIdleSpin()) return false;
     const untilMs = nowMs + SPIN_MS;
     do {
       if (this.sleeper.glance(LOOKS)) return true;
@@ -107,8 +139,8 @@ export class WorkerLoop {
     clock.leave();
     if (this.spin.poller !== undefined) {
       // Nothing of this thread runs while it polls, so its promises go on to their end first.
-      const isLibuvDue = nowMs + POLL_MS >= this.yieldDueMs;
-      if (isLibuvDue) this.yielded(nowMs);
+      const isLibuvDue = clock.leftMs <= POLL_MS;
+      if (isLibuvDue) this.yielded();
       await (isLibuvDue ? immediate() : tick());
       if (!this.scheduler.idle || this.pollsToWork(this.spin.poller)) {
         clock.look();
@@ -116,7 +148,8 @@ export class WorkerLoop {
       }
     }
     await this.rest();
-    this.yielded(clock.look());
+    clock.look();
+    this.yielded();
   }
 
   /** Like spinning, but for longer, and other threads may have the CPU meanwhile. */

@@ -25,32 +25,49 @@ export interface PacedThread {
 /** See the file's header. */
 export class PacedClock {
   private readonly thread: PacedThread;
-  private lookedMs = 0;
   private passesPerLook = 1;
   /** Passes until the next look, from 1. */
   untilLook = 1;
+  /** The time of the last look. */
+  lookedMs = 0;
+  /** Whether a look has shown the time of `setDue`. No number, which V8 would allocate. */
+  isDue = false;
+  private dueMs = Infinity;
 
   constructor(thread: PacedThread) {
     this.thread = thread;
   }
 
-  /** Passes have ended. Returns the time of the last look. */
-  pass(count = 1): number {
+  /** Sets the time at which the loop's stretch ends, counted from the last look. */
+  setDue(afterMs: number): void {
+    this.dueMs = this.lookedMs + afterMs;
+    this.isDue = false;
+  }
+
+  /** From the last look to that time. */
+  get leftMs(): number {
+    return this.dueMs - this.lookedMs;
+  }
+
+  /** Passes have ended. */
+  pass(count = 1): void {
     this.untilLook -= count;
-    if (this.untilLook > 0) return this.lookedMs;
+    if (this.untilLook <= 0) this.pace();
+  }
+
+  private pace(): void {
     const beforeMs = this.lookedMs;
-    const nowMs = this.look();
-    const tookMs = nowMs - beforeMs;
+    const tookMs = this.look() - beforeMs;
     const most = tookMs < DENSE.withinMs ? DENSE.passesMax : PASSES_PER_LOOK_MAX;
     this.passesPerLook = tookMs > LOOK_MS ? 1 : Math.min(most, this.passesPerLook * 2);
     this.untilLook = this.passesPerLook;
-    return nowMs;
   }
 
   /** The time now, which is the thread's coarse time until the next look. */
   look(): number {
     const nowMs = this.thread.clock.monotonicMs();
     this.lookedMs = nowMs;
+    this.isDue = nowMs >= this.dueMs;
     this.thread.coarseMs = nowMs;
     this.thread.mail.stamp.setTime(Math.floor(nowMs * MICROSECONDS));
     return nowMs;

@@ -46,7 +46,9 @@ test.each(['short', 'long'] as const)(
       if (n === 600 || n === 1_010) watchdog.sample();
     };
     one.tell[kind]({ n: 1, filler: 0 } as never); // `short` reads `n` alone
-    scheduler.step(10_000, scheduler.clock.look() + 1);
+    scheduler.clock.look();
+    scheduler.clock.setDue(1);
+    scheduler.step(10_000, true);
     expect(last).toBe(1_010);
   },
 );

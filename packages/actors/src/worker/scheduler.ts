@@ -40,9 +40,9 @@ export class Scheduler {
   readonly turns: WorkerTurns;
   /**
    * Settles replies, handles ready actors, then runs turns until none is runnable, about `budget`
-   * messages were handled, or the clock shows `untilMs`. Returns how many messages were.
+   * messages were handled, or, if it is timed, the clock is due. Returns how many messages were.
    */
-  readonly step: (budget: number, untilMs?: number) => number;
+  readonly step: (budget: number, isTimed?: boolean) => number;
   private readonly thread: ActorThread;
   private readonly mail: Mailboxes;
   private readonly words: Int32Array;
@@ -61,17 +61,17 @@ export class Scheduler {
   /** A closure, like those of WorkerTurns. */
   private createStep(): Scheduler['step'] {
     const { thread, words, clock, stealing, turns, mail: { own, threadBlock } } = this;
-    return (budget, untilMs = Infinity) => {
+    return (budget, isTimed = false) => {
       own[HANDLED] = 0;
       if (words[threadBlock + INBOX] !== 0) drainInbox(thread);
       if (thread.waits.size > 0) thread.waits.retry();
       if (words[threadBlock + HANDED] !== 0) stealing.takeHanded();
       if (words[threadBlock + READY_STACK] !== 0) this.drainReady();
       for (;;) {
-        const count = untilMs === Infinity ? UNTIMED_TURNS : clock.untilLook;
+        const count = isTimed ? clock.untilLook : UNTIMED_TURNS;
         const ran = turns.run(count, budget);
-        const isLate = untilMs !== Infinity && clock.pass(ran) >= untilMs;
-        if (isLate || ran < count) return own[HANDLED];
+        if (isTimed) clock.pass(ran);
+        if (ran < count || (isTimed && clock.isDue)) return own[HANDLED];
       }
     };
   }

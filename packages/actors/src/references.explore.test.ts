@@ -70,3 +70,13 @@ test.each([0, 2])(
     expect([access > 100, seen]).toEqual([true, NUMBERS]);
   },
 );
+
+test('of a series that is held at a death, one was in hand and the rest is lost', async () => {
+  const stage = new DyingWorker([Box, Sender], []);
+  [seen, accepted, heldAt] = [[], 0, 0];
+  stage.spawnOf(Sender, NEAR, {}).tell.run({ to: stage.spawnOf(Box, NEAR, undefined) });
+  await stage.step(({ scheduler }) => void scheduler.step(2));
+  stage.die();
+  await stage.settle();
+  expect([seen, countDeadLetters(stage.memory)]).toMatchObject([[0], { inHand: 1, workerLost: 3 }]);
+});

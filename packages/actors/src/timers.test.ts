@@ -4,7 +4,7 @@ import { actor } from './behaviour.js';
 import { countDeadLetters } from './dead-letters.js';
 import type { ActorRef } from './contract/ref.js';
 import { f64, ref, reply, u32, value } from './kinds.js';
-import { TimerRecord } from './layouts.js';
+import { ActorBlock, TimerRecord } from './layouts.js';
 import { TIMER_MAX_MS } from './limits.js';
 import { Signal } from './phases.js';
 import { imageOf, placeActor } from './spawn.js';
@@ -568,6 +568,17 @@ describe('a timer goes with its actor', () => {
     kill(one);
     await system.settle();
     expect([used(), slotsTaken(), system.time.pending]).toEqual([0, 0, 0]);
+  });
+
+  test('STAMP-3: the id of its message names the taker', async () => {
+    const one = clockwork();
+    one.tell.after({ ms: 10, n: 1 });
+    await system.settle();
+    await move(one, 0);
+    await system.time.run(10);
+    const { thread } = system.workers[1];
+    const slot = thread.words[thread.blockOf(one.id.index) + ActorBlock.plain.mailboxHead];
+    expect(system.memory.slots.holder(slot)).toBe(thread.index);
   });
 
   test('also while its messages wait, each of which comes once', async () => {

@@ -6,6 +6,7 @@ import { DyingWorker, NEAR } from './fixtures/dying-worker.js';
 import { upTo, usage } from './fixtures/series.js';
 import { ref, value } from './kinds.js';
 
+/** The first fills the worker's list of slots, and stays alone in its own. */
 const NUMBERS = upTo(4);
 let seen: number[];
 let accepted: number;
@@ -57,7 +58,7 @@ async function account(at: number[]): Promise<number> {
   return stage.deaths;
 }
 
-test.each([0, 2])(
+test.each([1, 2])(
   'ACTORS-O7, -W4: a worker dies at any access, and a handler holds value %d of a series',
   { tags: 'long', timeout: 120_000 },
   async (held) => {
@@ -73,10 +74,11 @@ test.each([0, 2])(
 
 test('of a series that is held at a death, one was in hand and the rest is lost', async () => {
   const stage = new DyingWorker([Box, Sender], []);
-  [seen, accepted, heldAt] = [[], 0, 0];
+  [seen, accepted, heldAt] = [[], 0, 1];
   stage.spawnOf(Sender, NEAR, {}).tell.run({ to: stage.spawnOf(Box, NEAR, undefined) });
-  await stage.step(({ scheduler }) => void scheduler.step(2));
+  await stage.step(({ scheduler }) => void scheduler.step(3));
   stage.die();
   await stage.settle();
-  expect([seen, countDeadLetters(stage.memory)]).toMatchObject([[0], { inHand: 1, workerLost: 3 }]);
+  expect([seen, countDeadLetters(stage.memory)])
+    .toMatchObject([[0, 1], { inHand: 1, workerLost: 2 }]);
 });

@@ -129,8 +129,10 @@ describe('AskTable', () => {
   test('failAll settles everything and refuses more', () => {
     const { time, table } = tableOf();
     const { outcome } = enter(table, 100);
+    const newest = enter(table, 100);
     table.failAll(() => new ActorsError('ACTORS_SYSTEM_STOPPED', 'stopped'));
     expect(outcome).toEqual(['ACTORS_SYSTEM_STOPPED']);
+    expect(newest.outcome).toEqual(['ACTORS_SYSTEM_STOPPED']);
     expect(() => enter(table, 1)).toThrow('stopped');
     expect(time.pending).toBe(0);
   });

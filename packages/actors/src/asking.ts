@@ -32,7 +32,7 @@ export function createAsking(thread: ActorThread): Asking {
   const { words, doubles, mail, asks, askTimeoutMs, clock } = thread;
   const lastTicket = mail.threadBlock + ThreadBlock.word.lastTicket;
   return (low, high, message, payload, options) => {
-    // An executor that does nothing else is never allocated.
+    // With the rest inside the executor, an ask took a twentieth longer.
     let resolve!: (result: unknown) => void;
     let reject!: (error: unknown) => void;
     const promise = new Promise((fulfil, refuse) => {

@@ -31,6 +31,8 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
   set(avx512bf16_flags ${avx512_flags} -mavx512bw -mavx512vl -mavx512bf16)
 elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
   list(APPEND levels neon)
+  # Before it has given out registers, gcc moves loads so far up that the sums of a tile spill.
+  set(neon_flags $<$<CXX_COMPILER_ID:GNU>:-fno-schedule-insns>)
 endif()
 set(level_optimization -O3)
 if(GANGLION_SANITIZE)

@@ -82,11 +82,9 @@ inline void scoreRows(const Head& head, const float* qkv, const float* keys, int
   const int64_t whole = wholeVectors(seen.of(kRows - 1));
   const Rows queries = head.rows(qkv, 0);
   dotRows<kRows>({queries[first], queries.stride}, keys, padded, head.shape.size, whole, scores);
-  constexpr QueryCount<kRows> count;
-  const float factor = head.shape.factor;
-  for (int64_t at = 0; at < whole; at += kW) {
-    const auto x = loadRows(scores + at, padded, count);
-    storeRows(scores + at, padded, mul(x, spreadAs(x, factor)));
+  const Vector factor = spread(head.shape.factor);
+  for (float* at = scores; at < scores + whole; at += kW) {
+    for (int r = 0; r < kRows; r++) store(at + r * padded, mul(load(at + r * padded), factor));
   }
   for (int r = 0; r < kRows && head.shape.mask != nullptr; r++) {
     addMask(head, first + r, scores + r * padded, seen.of(r));
@@ -141,13 +139,36 @@ void attention(const AttentionTask& task) {
       const int64_t most = seen.of(kRows - 1);
       if (polling.stopsAfter(2 * kRows * most * shape.size)) return;
       scoreRows<kRows>(head, task.qkv, keys, first, scores);
-      prefetchTokens(head, task.qkv, 3, first, kRows);
-      shareRows(count, padded, wholeVectors(most), scores, logSum + first);
+      eachQuad<kRows>([&](int r, auto quad) {
+        prefetchTokens(head, task.qkv, 3, first + r, quad.value);
+        shareRows(quad, padded, wholeVectors(most), scores + r * padded, logSum + first + r);
+      });
       prefetchTokens(head, task.out, 1, first, kRows);
       weighRows<kRows>({scores, padded}, head.rows(task.qkv, 2), seen, shape.size,
                        head.narrow(task.out) + first * head.wide(), head.wide());
     });
   });
+}
+
+// Makes shares of the scores in `shares`, and gradients of the scores of those of the shares in
+// `changes`.
+template <int kRows>
+inline void changeRows(const Head& head, QueryCount<kRows> count, int64_t whole,
+                       const float* logSum, const float* means, float* shares, float* changes) {
+  const int64_t padded = head.padded();
+  const bool isShared = head.shape.mask != nullptr;
+  float unused[kRows];
+  if (isShared) shareRows(count, padded, whole, shares, unused);
+  const auto logs = spreadRows(logSum, count);
+  const auto mean = spreadRows(means, count);
+  const auto factor = spreadAs(mean, head.shape.factor);
+  for (int64_t at = 0; at < whole; at += kW) {
+    const auto score = loadRows(shares + at, padded, count);
+    const auto share = isShared ? score : expOf(sub(score, logs));
+    const auto change = sub(loadRows(changes + at, padded, count), mean);
+    storeRows(shares + at, padded, share);
+    storeRows(changes + at, padded, mul(mul(share, change), factor));
+  }
 }
 
 void attentionGradient(const AttentionGradientTask& task) {
@@ -188,20 +209,11 @@ void attentionGradient(const AttentionGradientTask& task) {
           return mul(loadSome(gradients[r] + d, part), loadSome(outputs[r] + d, part));
         });
       }
-      prefetchTokens(head, task.qkv, 3, first, kRows);
-      const bool isShared = shape.mask != nullptr;
-      float unused[kRows];
-      if (isShared) shareRows(count, padded, whole, shares, unused);
-      const auto logs = spreadRows(logSum + first, count);
-      const auto mean = spreadRows(means, count);
-      const auto factor = spreadAs(mean, shape.factor);
-      for (int64_t at = 0; at < whole; at += kW) {
-        const auto score = loadRows(shares + at, padded, count);
-        const auto share = isShared ? score : expOf(sub(score, logs));
-        const auto change = sub(loadRows(changes + at, padded, count), mean);
-        storeRows(shares + at, padded, share);
-        storeRows(changes + at, padded, mul(mul(share, change), factor));
-      }
+      eachQuad<kRows>([&](int r, auto quad) {
+        prefetchTokens(head, task.qkv, 3, first + r, quad.value);
+        changeRows(head, quad, whole, logSum + first + r, means + r, shares + r * padded,
+                   changes + r * padded);
+      });
       float* toQueries = head.part(task.out, 0) + first * 3 * wide;
       const Rows keyRows = head.rows(task.qkv, 1);
       weighRows<kRows>({changes, padded}, keyRows, seen, shape.size, toQueries, 3 * wide);

@@ -248,7 +248,7 @@ void scatter(int64_t columns) {
 
 int main() {
   for (const AttentionShape& shape : {AttentionShape{2, 1, 1, 1, 0.5f}, {1, 7, 3, 5, 0.25f},
-                                      {1, 17, 2, 8, 1}, {2, 70, 1, 33, 0.125f},
+                                      {1, 17, 2, 8, 1}, {1, 8, 1, 64, 1}, {2, 70, 1, 33, 0.125f},
                                       {1, 130, 2, 16, 0.25f}, {0, 3, 1, 4, 1}, {1, 3, 2, 0, 1}}) {
     for (float odd : {0.0f, INFINITY, NAN}) attention(shape, odd);
     AttentionShape whole = shape;

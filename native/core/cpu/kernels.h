@@ -165,7 +165,7 @@ struct AttentionShape {
   int64_t maskStrides[4] = {};
 
   // Floats of scratch that the gradient takes; the forward direction takes fewer.
-  int64_t scratchFloats() const { return (4 * size + 8) * ((tokens + 15) / 16 * 16); }
+  int64_t scratchFloats() const { return (4 * size + 16) * ((tokens + 15) / 16 * 16); }
 };
 
 // The heads [from, to).

@@ -2,9 +2,10 @@
 // spread, add, sub, mul, div, fma, squareRoot, magnitude, roundDown, pickGreater(x, y, a, b) =
 // x > y ? a : b, allGreater(x, y), atLeast(x, min) and atMost(x, max), which are x beside a NaN,
 // larger(x, y) and smaller(x, y), which are NaN where either is and of equal numbers y,
-// powerOfTwo(n) for integers -126 <= n <= 127, transposeBlock, storeStreaming of an aligned vector,
-// which other threads see after endStreaming. Each level_*.cc includes this file inside its own
-// anonymous namespace (KERNELS-H2); it includes nothing from a standard library.
+// powerOfTwo(n) for integers -126 <= n <= 127, fold(x, each), which takes each(lower half, upper
+// half) until one number is left, transposeBlock, storeStreaming of an aligned vector, which other
+// threads see after endStreaming. Each level_*.cc includes this file inside its own anonymous
+// namespace (KERNELS-H2); it includes nothing from a standard library.
 
 constexpr bool kPairs = false;
 
@@ -52,7 +53,7 @@ constexpr bool kPairs = false;
 #include "attention.inc"
 
 constexpr KernelTable kTable = {
-    .packAFloats = kPackAFloats,
+    .packAFloats = kPackAFloats > kSumScratchFloats ? kPackAFloats : kSumScratchFloats,
     .packBFloats = kPackBFloats,
     .matmul = matmul,
     .bf16Matmul = bf16Matmul,

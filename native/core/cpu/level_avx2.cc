@@ -22,7 +22,6 @@ inline Vector add(Vector x, Vector y) { return _mm256_add_ps(x, y); }
 inline Vector sub(Vector x, Vector y) { return _mm256_sub_ps(x, y); }
 inline Vector mul(Vector x, Vector y) { return _mm256_mul_ps(x, y); }
 inline Vector div(Vector x, Vector y) { return _mm256_div_ps(x, y); }
-inline Vector fma(Vector x, Vector y, Vector z) { return _mm256_fmadd_ps(x, y, z); }
 inline Vector squareRoot(Vector x) { return _mm256_sqrt_ps(x); }
 inline Vector roundDown(Vector x) { return _mm256_floor_ps(x); }
 inline Vector magnitude(Vector x) { return _mm256_andnot_ps(spread(-0.0f), x); }
@@ -49,8 +48,17 @@ inline Vector powerOfTwo(Vector n) {
   return _mm256_castsi256_ps(_mm256_slli_epi32(bits, 23));
 }
 
+template <typename Each>
+inline float fold(Vector x, Each each) {
+  x = each(x, _mm256_permute2f128_ps(x, x, 1));
+  x = each(x, _mm256_permute_ps(x, 0x4e));
+  return each(x, _mm256_permute_ps(x, 0xb1))[0];
+}
+
 inline void storeStreaming(float* to, Vector x) { _mm256_stream_ps(to, x); }
 inline void endStreaming() { _mm_sfence(); }
+
+#include "fma.inc"
 
 #include "store.inc"
 

@@ -22,7 +22,6 @@ inline Vector add(Vector x, Vector y) { return _mm512_add_ps(x, y); }
 inline Vector sub(Vector x, Vector y) { return _mm512_sub_ps(x, y); }
 inline Vector mul(Vector x, Vector y) { return _mm512_mul_ps(x, y); }
 inline Vector div(Vector x, Vector y) { return _mm512_div_ps(x, y); }
-inline Vector fma(Vector x, Vector y, Vector z) { return _mm512_fmadd_ps(x, y, z); }
 inline Vector squareRoot(Vector x) { return _mm512_sqrt_ps(x); }
 inline Vector magnitude(Vector x) { return _mm512_abs_ps(x); }
 
@@ -55,8 +54,18 @@ inline Vector powerOfTwo(Vector n) {
   return _mm512_castsi512_ps(_mm512_slli_epi32(bits, 23));
 }
 
+template <typename Each>
+inline float fold(Vector x, Each each) {
+  x = each(x, _mm512_shuffle_f32x4(x, x, 0x4e));
+  x = each(x, _mm512_shuffle_f32x4(x, x, 0xb1));
+  x = each(x, _mm512_permute_ps(x, 0x4e));
+  return each(x, _mm512_permute_ps(x, 0xb1))[0];
+}
+
 inline void storeStreaming(float* to, Vector x) { _mm512_stream_ps(to, x); }
 inline void endStreaming() { _mm_sfence(); }
+
+#include "fma.inc"
 
 #include "store.inc"
 

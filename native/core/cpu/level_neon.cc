@@ -49,6 +49,12 @@ inline Vector powerOfTwo(Vector n) {
   return vreinterpretq_f32_u32(vshlq_n_u32(vaddq_u32(bits, vdupq_n_u32(127)), 23));
 }
 
+template <typename Each>
+inline float fold(Vector x, Each each) {
+  x = each(x, vextq_f32(x, x, 2));
+  return each(x, vrev64q_f32(x))[0];
+}
+
 // to(4,4) = the transpose of from(4,4).
 inline void transposeBlock(const float* from, int64_t stride, float* to, int64_t toStride) {
   const float32x4x2_t low = vtrnq_f32(load(from), load(from + stride));

@@ -46,6 +46,11 @@ inline Vector powerOfTwo(Vector n) {
   return power;
 }
 
+template <typename Each>
+inline float fold(Vector x, Each) {
+  return x;
+}
+
 inline void transposeBlock(const float* from, int64_t, float* to, int64_t) { *to = *from; }
 
 #include "cached_stores.inc"

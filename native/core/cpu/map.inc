@@ -80,7 +80,7 @@ void runMapStep(const MapStep& step, const Place* places, int64_t count) {
   }
 }
 
-// Rows shorter than this share strips with their neighbours.
+// Rows up to this length share strips with their neighbours.
 constexpr int64_t kShortRow = 128;
 
 // One map on its way: `places` are where the current strip of every place begins.
@@ -91,10 +91,17 @@ struct MapRun {
   Place places[kMaxMapValues + kMaxRegisters] = {};
   float* copies[kMaxMapValues];   // strips of the inputs that are not read in place, or null
   float* rowOuts[kMaxMapValues];  // strips of the outs of one number for each row, or null
+  // What shared strips hold in `copies`: a row that all rows read is copied once.
+  struct {
+    const float* from;
+    int64_t rows;
+  } copied[kMaxMapValues] = {};
+  int streams[kMaxMapValues];  // the places that move through memory
+  int streamCount = 0;
 
   explicit MapRun(const MapTask& given) : task(given) {
     const bool isShort = task.passes == 0 && task.rank > 0 && task.to - task.from == task.length;
-    setStrip(isShort && task.length < kShortRow);
+    setStrip(isShort && task.length <= kShortRow);
     if (shares && strip < 2 * task.length) setStrip(false);
     float* next = task.scratch;
     for (int r = 0; r < task.registerCount; r++, next += strip) {
@@ -105,10 +112,12 @@ struct MapRun {
     for (int i = 0; i < task.inputCount; i++) {
       copies[i] = isCopied(i) ? next : nullptr;
       if (isCopied(i)) next += strip;
+      else streams[streamCount++] = i;
     }
     for (int o = 0; o < task.outCount; o++) {
       rowOuts[o] = isRowOut(o) ? next : nullptr;
       if (isRowOut(o)) next += strip;
+      else streams[streamCount++] = task.inputCount + o;
       places[task.inputCount + o] = {rowOuts[o], true};
     }
   }
@@ -143,7 +152,9 @@ struct MapRun {
       const float* from = task.inputs[i] + firsts[i];
       // Inputs are read only: no step has them as its target.
       places[i] = {copies[i] == nullptr ? const_cast<float*>(from) : copies[i], false};
-      for (int64_t r = 0; copies[i] != nullptr && r < rows; r++) {
+      if (copies[i] == nullptr || (copied[i].from == from && copied[i].rows >= rows)) continue;
+      copied[i] = {from, rows};
+      for (int64_t r = 0; r < rows; r++) {
         const float* first = from + r * task.strides[i][task.rank - 1];
         copyRow(first, task.inStep[i], copies[i] + r * task.length);
       }
@@ -190,12 +201,15 @@ struct MapRun {
   // Most steps of a chain touch registers alone, and memory would stand still meanwhile: so each
   // step asks for its share of the next strip.
   void runSteps(int64_t count) {
-    const int steps = task.stepCount;
-    const int64_t share = steps > 1 ? (count / kLineFloats / steps + 1) * kLineFloats : 0;
-    for (int s = 0; s < steps; s++) {
-      const int64_t ahead = lesser(share, count - s * share);
-      for (int i = 0; ahead > 0 && i < task.inputCount + task.outCount; i++) {
-        prefetchRow(places[i].at + count + s * share, ahead);
+    constexpr int64_t kFetch = 4 * kLineFloats;
+    const int64_t share = partsOf(streamCount * partsOf(count, kFetch), task.stepCount);
+    int stream = 0;
+    int64_t at = count;
+    for (int s = 0; s < task.stepCount; s++) {
+      for (int64_t i = 0; i < share && at < 2 * count; i++) {
+        prefetchRow(places[streams[stream]].at + at, kFetch);
+        stream = stream + 1 == streamCount ? 0 : stream + 1;
+        if (stream == 0) at += kFetch;
       }
       runMapStep(task.steps[s], places, count);
     }

@@ -14,7 +14,7 @@ inline void beginRow(RowNumber* number) {
 
 inline void addToRow(const MapStep& step, const float* from, int64_t count, RowNumber* number) {
   if (step.function == ElementFunction::rowMax) {
-    const float most = largestOrNaN(from, count);
+    const float most = largest(from, count);
     number->most = most > number->most || most != most ? most : number->most;
     return;
   }
@@ -25,7 +25,7 @@ inline void addToRow(const MapStep& step, const float* from, int64_t count, RowN
 }
 
 inline float endOfRow(const MapStep& step, const RowNumber& number) {
-  if (step.function == ElementFunction::rowMax) return number.most + 0.0f;  // of zeros +0
+  if (step.function == ElementFunction::rowMax) return number.most;
   Vector lanes[kLaneVectors];
   for (int lane = 0; lane < kLaneVectors; lane++) lanes[lane] = load(number.lanes + lane * kW);
   return sumOfLanes(lanes);

@@ -182,7 +182,8 @@ int main() {
   for (int64_t count : {0, 1, 3, 7, 8, 9, 15, 16, 17, 31, 33, 129, 1024, 1025, 2500}) {
     functions(count);
   }
-  for (int64_t columns : {1, 3, 17, 100, 200}) {
+  for (int64_t columns : {1, 3, 17, 100, 128, 200}) {
+    planes(5, 1, columns);
     planes(5, 9, columns);
     planes(3, 300, columns);
   }

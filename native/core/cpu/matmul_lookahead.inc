@@ -34,8 +34,7 @@ inline Lookahead lookaheadInPlace(const MatmulTask& task, int64_t depth, int64_t
 
 inline void prefetchFar(const float* at) { __builtin_prefetch(at, 0, 2); }
 
-inline void prefetchPart(const Lookahead& ahead, int64_t row) {
-  const float* piece = ahead.first + row * ahead.rowStep;
+inline void prefetchPart(const Lookahead& ahead, const float* piece) {
 #pragma GCC unroll 1
   for (int64_t i = 0; i < ahead.pieces; i++, piece += ahead.pieceStep) {
     for (int64_t line = 0; line < kTileColumns; line += kLineFloats) prefetchFar(piece + line);

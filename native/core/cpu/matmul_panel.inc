@@ -85,6 +85,7 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
   const bool last = block.depthAt + block.depth == task.k;
   Tile tile{};
   tile.depth = block.depth;
+  tile.ahead = ahead;
   tile.b = inPlace ? elementB(task, block.depthAt, block.column + j)
                    : task.packB + j * block.depth;
   tile.bDepth = inPlace ? task.strideB : padded;
@@ -99,16 +100,17 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
   const bool stepsDepth = !block.packsA && !task.transposeA;
   tile.aRow = stepsDepth ? task.strideA : 1;
   tile.aDepth = stepsDepth ? 1 : (block.packsA ? block.tileRows : task.strideA);
+  const bool packed = tile.bDepth == padded && (stepsDepth || tile.aDepth == kTileRows);
   for (int64_t i = 0, rows; i < block.rows; i += rows) {
     // The last two tiles share their rows: one of few rows has too few chains to fill the pipeline.
     const int64_t left = block.rows - i;
     const bool halves = !block.packsA && left > kTileRows && left < 2 * kTileRows;
     rows = halves ? left / 2 : lesser(block.tileRows, left);
     TileKernel kernel = kTiles.kernels[stepsDepth ? 1 : 0][rows - 1][padded / kW - 1];
-    if (i < ahead.rows && rows == kTileRows) {
-      kernel = kTiles.lookingAhead[stepsDepth ? 1 : 0][padded / kW - 1];
-      tile.ahead = ahead;
-      tile.ahead.first += i * ahead.rowStep;
+    if (packed && rows == kTileRows) {
+      const auto& kernels = i < ahead.rows ? kTiles.lookingAhead : kTiles.packed;
+      kernel = kernels[stepsDepth ? 1 : 0][padded / kW - 1];
+      if (i < ahead.rows) tile.ahead.first = ahead.first + i * ahead.rowStep;
     }
     tile.a = block.packsA ? task.packA + i * block.depth
                           : elementA(task, block.row + i, block.depthAt);

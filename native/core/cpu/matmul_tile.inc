@@ -23,6 +23,10 @@ struct Tile {
 // Where a step of 1 is known at compile time.
 enum class Step { row, depth };
 
+// What a kernel knows of b: nothing; that it is packed, and so is an a of Step::row; or also which
+// panel comes next.
+enum class Panel { any, packed, lookingAhead };
+
 constexpr int kMaxVectors = 8;
 
 // The sums before the first block.
@@ -43,52 +47,93 @@ template <int kVectors>
   }
 }
 
-// All loops over `sums` are flat and unrolled whole: compilers give an array registers only where
-// they see every index early enough, else it passes through memory before and after the chains.
-template <Step kStep, int kRows, int kVectors, bool kLooksAhead = false>
-void tile(const Tile& t) {
-  constexpr int kSums = kRows * kVectors;
-  const int64_t aRow = kStep == Step::row ? 1 : t.aRow;
-  const int64_t aDepth = kStep == Step::depth ? 1 : t.aDepth;
-  const float* from = t.resume ? t.out : kZeros;
-  const int64_t step = t.resume ? t.outStride : 0;
-  Vector sums[kSums];
+// The sums of a tile. All loops over them are flat and unrolled whole: compilers give an array
+// registers only where they see every index early enough, else it passes through memory.
+template <int kRows, int kVectors>
+struct TileSums {
+  static constexpr int kCount = kRows * kVectors;
+  Vector of[kCount];
+
+  [[gnu::always_inline]] void read(const float* from, int64_t stride) {
 #pragma GCC unroll 64
-  for (int i = 0; i < kSums; i++) sums[i] = load(from + i / kVectors * step + i % kVectors * kW);
+    for (int i = 0; i < kCount; i++) {
+      of[i] = load(from + i % kVectors * kW);
+      if ((i + 1) % kVectors == 0) from += stride;
+    }
+  }
+
+  [[gnu::always_inline]] void write(float* to, int64_t stride) const {
+#pragma GCC unroll 64
+    for (int i = 0; i < kCount; i++) {
+      store(to + i % kVectors * kW, of[i]);
+      if ((i + 1) % kVectors == 0) to += stride;
+    }
+  }
+
+  // Takes every chain kSteps further, and moves a and b on.
+  template <int kSteps>
+  [[gnu::always_inline]] void extend(const float*& a, int64_t aRow, int64_t aDepth, const float*& b,
+                                     int64_t bDepth) {
+#pragma GCC unroll 8
+    for (int k = 0; k < kSteps; k++, a += aDepth, b += bDepth) {
+#pragma GCC unroll 64
+      for (int i = 0; i < kCount; i++) {
+        of[i] = fma(spread(a[i / kVectors * aRow]), load(b + i % kVectors * kW), of[i]);
+      }
+    }
+  }
+};
+
+// Steps of k between two branches.
+constexpr int kRound = 4;
+
+// A core that is shared with another thread has no room for instructions beside the loads and
+// multiply-adds: hence whole rounds, and kernels that know their strides.
+template <Step kStep, int kRows, int kVectors, Panel kPanel = Panel::any>
+void tile(const Tile& t) {
+  constexpr bool kPacked = kPanel != Panel::any;
+  const int64_t aRow = kStep == Step::row ? 1 : t.aRow;
+  const int64_t aDepth = kStep == Step::depth ? 1 : kPacked ? kRows : t.aDepth;
+  const int64_t bDepth = kPacked ? kVectors * kW : t.bDepth;
+  TileSums<kRows, kVectors> sums;
+  sums.read(t.resume ? t.out : kZeros, t.resume ? t.outStride : 0);
   const float* a = t.a;
   const float* b = t.b;
   const float* next = t.next;
-  int64_t k = 0;
-  const int64_t span = (t.depth + 4 * kRows - 1) / (4 * kRows) * 4;  // whole unrolled rounds
+  const float* ahead = t.ahead.first;
   // A row of the next tile at a time: all at once they would hold up the loads of a and b.
-#pragma GCC unroll 1
-  for (int row = 1; row <= kRows; row++) {
-    for (int64_t line = 0; line < kVectors * kW; line += kLineFloats) {
-      __builtin_prefetch(next + line, 1);
-    }
+  int unfetched = kRows;
+  const auto fetchRow = [&]() __attribute__((always_inline)) {
+    for (int64_t at = 0; at < kVectors * kW; at += kLineFloats) __builtin_prefetch(next + at, 1);
     next += t.outStride;
-    if constexpr (kLooksAhead && kStep == Step::depth) prefetchPart(t.ahead, row - 1);
-    const int64_t end = lesser(t.depth, k + span);
-#pragma GCC unroll 4
-    for (; k < end; k++) {
-      Vector columns[kVectors];
-#pragma GCC unroll 8
-      for (int v = 0; v < kVectors; v++) columns[v] = load(b + v * kW);
-#pragma GCC unroll 64
-      for (int i = 0; i < kSums; i++) {
-        sums[i] = fma(spread(a[i / kVectors * aRow]), columns[i % kVectors], sums[i]);
-      }
-      if constexpr (kLooksAhead && kStep == Step::row) {
-        prefetchFar(t.ahead.first + k * kLookaheadFloats);
-      }
-      a += aDepth;
-      b += t.bDepth;
+    unfetched--;
+    if constexpr (kPanel == Panel::lookingAhead && kStep == Step::depth) {
+      prefetchPart(t.ahead, ahead);
+      ahead += t.ahead.rowStep;
     }
+  };
+  const int64_t rounds = t.depth / kRound;
+  const int64_t span = partsOf(rounds, kRows);
+#pragma GCC unroll 1
+  for (int64_t left = rounds, due = rounds; left != 0; left--) {
+    if (left == due) [[unlikely]] {
+      fetchRow();
+      due -= span;
+    }
+    if constexpr (kPanel == Panel::lookingAhead && kStep == Step::row) {
+      static_assert(kRound * kLookaheadFloats <= kLineFloats);
+      prefetchFar(ahead);
+      ahead += kRound * kLookaheadFloats;
+    }
+    sums.template extend<kRound>(a, aRow, aDepth, b, bDepth);
   }
-#pragma GCC unroll 64
-  for (int i = 0; i < kSums; i++) {
-    store(t.out + i / kVectors * t.outStride + i % kVectors * kW, sums[i]);
+#pragma GCC unroll 1
+  while (unfetched > 0) fetchRow();
+#pragma GCC unroll 1
+  for (int64_t left = t.depth % kRound; left > 0; left--) {
+    sums.template extend<1>(a, aRow, aDepth, b, bDepth);
   }
+  sums.write(t.out, t.outStride);
   if (t.bias != nullptr || t.relu) finishTile<kVectors>(t, kRows);
 }
 
@@ -97,7 +142,8 @@ using TileKernel = void (*)(const Tile&);
 // kernels[step][rows - 1][vectors - 1]; tiles that no path asks for stay null.
 struct TileTable {
   TileKernel kernels[2][kTileRows][kMaxVectors];
-  // Of kTileRows. Kernels of their own, because small products would lose 3 % to the question.
+  // Of kTileRows.
+  TileKernel packed[2][kTileVectors];
   TileKernel lookingAhead[2][kTileVectors];
 };
 
@@ -106,8 +152,10 @@ constexpr void fillTiles(TileTable* table) {
   table->kernels[0][kRows - 1][kVectors - 1] = tile<Step::row, kRows, kVectors>;
   table->kernels[1][kRows - 1][kVectors - 1] = tile<Step::depth, kRows, kVectors>;
   if constexpr (kRows == kTileRows) {
-    table->lookingAhead[0][kVectors - 1] = tile<Step::row, kRows, kVectors, true>;
-    table->lookingAhead[1][kVectors - 1] = tile<Step::depth, kRows, kVectors, true>;
+    table->packed[0][kVectors - 1] = tile<Step::row, kRows, kVectors, Panel::packed>;
+    table->packed[1][kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::packed>;
+    table->lookingAhead[0][kVectors - 1] = tile<Step::row, kRows, kVectors, Panel::lookingAhead>;
+    table->lookingAhead[1][kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::lookingAhead>;
   }
   if constexpr (kVectors > 1) fillTiles<kRows, kVectors - 1>(table);
 }

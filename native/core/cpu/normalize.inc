@@ -4,11 +4,12 @@
 // lanes of reduce.h.
 template <typename Each>
 inline void addLanes(Vector (&lanes)[kLaneVectors], int64_t columns, Each each) {
-  for (int64_t i = 0; i < columns; i += kSumLanes) {
-    for (int lane = 0; lane < kLaneVectors; lane++) {
-      const int64_t at = i + lane * kW;
-      if (at < columns) lanes[lane] = add(lanes[lane], each(at, lesser(kW, columns - at)));
-    }
+  int64_t at = 0;
+  while (at + kSumLanes <= columns) {
+    for (int l = 0; l < kLaneVectors; l++, at += kW) lanes[l] = add(lanes[l], each(at, kW));
+  }
+  for (int l = 0; l < kLaneVectors; l++, at += kW) {
+    if (at < columns) lanes[l] = add(lanes[l], each(at, lesser(kW, columns - at)));
   }
 }
 

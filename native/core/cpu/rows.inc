@@ -2,33 +2,15 @@
 
 constexpr int kLaneVectors = kSumLanes / kWidth;
 
-// In each lane the largest of its elements, NaN where there is one.
-inline Vector largestLanes(const float* row, int64_t columns) {
+// NaN where there is one; of zeros +0.
+inline float largest(const float* row, int64_t columns) {
   const float lowest = -__builtin_inff();
   Vector held = spread(lowest);
   for (int64_t i = 0; i < columns; i += kW) {
     const int64_t rest = columns - i;
     held = larger(rest >= kW ? load(row + i) : loadPart(row + i, rest, lowest), held);
   }
-  return held;
-}
-
-// For exponentials, which are NaN of a row with NaN whatever this is then.
-inline float largest(const float* row, int64_t columns) {
-  float lanes[kWidth];
-  store(lanes, largestLanes(row, columns));
-  float max = -__builtin_inff();
-  for (float lane : lanes) max = lane > max ? lane : max;
-  return max;
-}
-
-// NaN where there is one.
-inline float largestOrNaN(const float* row, int64_t columns) {
-  float lanes[kWidth];
-  store(lanes, largestLanes(row, columns));
-  float max = -__builtin_inff();
-  for (float lane : lanes) max = lane > max || lane != lane ? lane : max;
-  return max;
+  return fold(held, [](Vector x, Vector y) { return larger(x, y); }) + 0.0f;
 }
 
 // The fixed final tree of reduce.h.
@@ -38,12 +20,7 @@ inline float sumOfLanes(const Vector (&vectors)[kLaneVectors]) {
   for (int count = kLaneVectors / 2; count > 0; count /= 2) {
     for (int i = 0; i < count; i++) sums[i] = add(sums[i], sums[i + count]);
   }
-  float lanes[kWidth];
-  store(lanes, sums[0]);
-  for (int width = kWidth / 2; width > 0; width /= 2) {
-    for (int i = 0; i < width; i++) lanes[i] += lanes[i + width];
-  }
-  return lanes[0];
+  return fold(sums[0], [](Vector x, Vector y) { return add(x, y); });
 }
 
 // exps[i] = exp(row[i] - max); returns their sum in the order of reduce.h.

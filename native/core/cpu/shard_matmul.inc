@@ -4,22 +4,49 @@
 // SHARDS-1: sums of subtrees that wait for their right neighbours are a stack. The chains of shard
 //   s are made in entry popcount(s), which is then added to as many entries below as s has trailing
 //   ones, each the left operand.
+//
+// Where one factor is narrow, it is packed whole and stays in the second cache. The other is then
+// read once: each panel is asked for during the one before, and packed into the first cache.
+
+// In packA: a block of a, and behind it the stack.
+constexpr int64_t kSumDepthMax = 1024;
+constexpr int64_t kSumAFloats = kSumRowsMax * kSumDepthMax;
+constexpr int64_t kSumScratchFloats = kSumAFloats + (kMaxSumLevels + 1) * kEntryFloats;
+// Shorter chains do not repay transposing the output.
+constexpr int64_t kSwapDepthMin = 256;
 
 struct ShardSum {
-  const ShardMatmulTask& task;
-  Polling& polling;
-  bool packsA;      // a of all shards is packed for a block of rows
-  bool packsOnce;   // b of all shards is packed for a block of columns, else panel by panel
-  int64_t columns;  // of a block
+  ShardMatmulTask task;
+  bool swapped;           // the task's factors changed places: out is the transpose of its sum
+  bool packsA;            // a of all shards is packed for a block of rows
+  bool packsOnce;         // b of all shards is packed for a block of columns, else panel by panel
+  int64_t rows, columns;  // of a block
+  Polling polling;
 };
 
-inline ShardSum sumFor(const ShardMatmulTask& task, Polling& polling) {
-  const int64_t depth = task.edges[task.shards] - task.edges[0];
+inline ShardMatmulTask swapFactors(const ShardMatmulTask& task) {
+  ShardMatmulTask swapped = task;
+  swapped.a = task.b;
+  swapped.b = task.a;
+  swapped.m = task.n;
+  swapped.n = task.m;
+  swapped.strideA = task.strideB;
+  swapped.strideB = task.strideA;
+  return swapped;
+}
+
+inline ShardSum sumFor(const ShardMatmulTask& given) {
+  const int64_t depth = given.edges[given.shards] - given.edges[0];
+  const int64_t narrow = depth <= kSumDepthMax ? kSumRowsMax : kSumRows;
+  const bool swapped = given.m > narrow && given.n <= narrow && depth >= kSwapDepthMin;
+  const ShardMatmulTask task = swapped ? swapFactors(given) : given;
+  const int64_t rows = task.m <= narrow ? narrow : kSumRows;
   const int64_t room = kBlockColumns * kBlockDepth / (depth > 0 ? depth : 1);
-  const bool packsOnce = room >= kTileColumns;
-  const int64_t fitting = room / kTileColumns * kTileColumns;
-  return {task, polling, task.n >= kPackColumnsMin && kSumRows * depth <= kBlockRows * kBlockDepth,
-          packsOnce, packsOnce ? lesser(kBlockColumns, fitting) : kBlockColumns};
+  const bool packsA = task.n >= kPackColumnsMin && depth <= kSumDepthMax;
+  const bool packsOnce = task.m > rows && room >= kTileColumns;
+  const int64_t fitting = lesser(kBlockColumns, room / kTileColumns * kTileColumns);
+  const int64_t columns = packsOnce ? fitting : kBlockColumns;
+  return {task, swapped, packsA, packsOnce, rows, columns, {given.poll}};
 }
 
 // Calls each(product, block) for the blocks of k of a shard, once where it is empty. The product's
@@ -43,26 +70,39 @@ inline void eachDepth(const ShardSum& sum, Block block, int64_t shard, Each each
   do {
     const int64_t at = before + block.depthAt;
     block.depth = lesser(kBlockDepth, product.k - block.depthAt);
-    if (sum.packsA) product.packA = task.packA + at * kSumRows;
+    if (sum.packsA) product.packA = task.packA + at * sum.rows;
     if (sum.packsOnce) product.packB = task.packB + at * wholeVectors(block.columns);
     each(product, block);
     block.depthAt += block.depth;
   } while (block.depthAt < product.k);
 }
 
+// The panel of b that is packed after this one of a shard, taken to be as deep.
+inline RowsAhead panelAfter(const ShardMatmulTask& task, const Block& panel, int64_t shard) {
+  const int64_t end = task.edges[shard] + panel.depthAt + panel.depth;
+  const bool wraps = end == task.edges[task.shards];
+  const int64_t row = wraps ? task.edges[0] : end;
+  const int64_t column = panel.column + (wraps ? panel.columns : 0);
+  if (column == task.n) return {};
+  const float* first = task.b + row * task.strideB + column;
+  return {first, first + panel.depth * task.strideB, task.strideB};
+}
+
 // Columns [j, j + columns) of the block, of one shard. The last shard writes the sum of all to
 // `out`, or leaves it in entry 0 where that is null.
-inline void chainPanel(const ShardSum& sum, const Block& block, int64_t j, int64_t columns,
+inline void chainPanel(ShardSum& sum, const Block& block, int64_t j, int64_t columns,
                        int64_t shard, float* entries, float* out) {
   const int64_t strideOut = sum.task.strideOut;
   float* entry = entries + __builtin_popcountll(static_cast<uint64_t>(shard)) * kEntryFloats;
   eachDepth(sum, block, shard, [&](const MatmulTask& product, const Block& at) {
     if (sum.polling.stopsAfter(at.rows * columns * at.depth)) return;
+    RowsAhead ahead;
     if (!sum.packsOnce) {
       Block panel = at;
       panel.column += j;
       panel.columns = columns;
-      packBlockB(product, panel);
+      packPanel(product, panel);
+      ahead = panelAfter(sum.task, panel, shard);
     }
     const bool ends = at.depthAt + at.depth == product.k;
     const bool writesOut = out != nullptr && ends && shard == sum.task.shards - 1;
@@ -84,29 +124,47 @@ inline void chainPanel(const ShardSum& sum, const Block& block, int64_t j, int64
       for (int64_t r = shard; out != nullptr && r < rows; r += sum.task.shards) {
         prefetchRow(out + (i + r) * strideOut + kTileColumns, kTileColumns);
       }
-      shardTileOf(rows, wholeVectors(columns) / kW)(tile);
+      shardTileOf(rows, wholeVectors(columns) / kW, sum.packsA)(tile, &ahead);
     }
   });
 }
 
-inline void sumPanel(const ShardSum& sum, const Block& block, int64_t j) {
-  const ShardMatmulTask& task = sum.task;
-  const int64_t columns = lesser(kTileColumns, block.columns - j);
-  const bool whole = columns % kW == 0;
-  float* out = task.out + block.row * task.strideOut + block.column + j;
-  alignas(64) float entries[(kMaxSumLevels + 1) * kEntryFloats];
-  for (int64_t shard = 0; shard < task.shards; shard++) {
-    chainPanel(sum, block, j, columns, shard, entries, whole ? out : nullptr);
+// Unlike packTransposed, it writes nothing beside the transpose.
+inline void transposeEntry(const float* entry, int64_t rows, int64_t columns, float* out,
+                           int64_t stride) {
+  constexpr int64_t kBlock = kTransposeBlock;
+  for (int64_t j = 0; j < columns; j += kBlock) {
+    int64_t i = 0;
+    for (; j + kBlock <= columns && i + kBlock <= rows; i += kBlock) {
+      transposeBlock(entry + i * kTileColumns + j, kTileColumns, out + j * stride + i, stride);
+    }
+    for (int64_t c = j; c < lesser(j + kBlock, columns); c++) {
+      for (int64_t r = i; r < rows; r++) out[c * stride + r] = entry[r * kTileColumns + c];
+    }
   }
-  for (int64_t i = 0; !whole && i < block.rows; i++) {
+}
+
+inline void sumPanel(ShardSum& sum, const Block& block, int64_t j) {
+  const ShardMatmulTask& task = sum.task;
+  const int64_t column = block.column + j;
+  const int64_t columns = lesser(kTileColumns, block.columns - j);
+  const bool direct = columns % kW == 0 && !sum.swapped;
+  float* out = task.out + (sum.swapped ? column * task.strideOut + block.row
+                                       : block.row * task.strideOut + column);
+  float* entries = task.packA + kSumAFloats;
+  for (int64_t shard = 0; shard < task.shards; shard++) {
+    chainPanel(sum, block, j, columns, shard, entries, direct ? out : nullptr);
+  }
+  if (sum.swapped) return transposeEntry(entries, block.rows, columns, out, task.strideOut);
+  for (int64_t i = 0; !direct && i < block.rows; i++) {
     copy(entries + i * kTileColumns, out + i * task.strideOut, columns);
   }
 }
 
-void shardMatmul(const ShardMatmulTask& task) {
-  if (task.m == 0) return;
-  Polling polling{task.poll};
-  const ShardSum sum = sumFor(task, polling);
+void shardMatmul(const ShardMatmulTask& given) {
+  if (given.m == 0 || given.n == 0) return;
+  ShardSum sum = sumFor(given);
+  const ShardMatmulTask& task = sum.task;
   Block block = packedBlock();
   for (int64_t column = 0; column < task.n; column += sum.columns) {
     block.column = column;
@@ -114,9 +172,9 @@ void shardMatmul(const ShardMatmulTask& task) {
     for (int64_t shard = 0; sum.packsOnce && shard < task.shards; shard++) {
       eachDepth(sum, block, shard, packBlockB);
     }
-    for (int64_t row = 0; row < task.m; row += kSumRows) {
+    for (int64_t row = 0; row < task.m; row += sum.rows) {
       block.row = row;
-      block.rows = lesser(kSumRows, task.m - row);
+      block.rows = lesser(sum.rows, task.m - row);
       for (int64_t shard = 0; sum.packsA && shard < task.shards; shard++) {
         eachDepth(sum, block, shard, packBlockA);
       }

@@ -83,16 +83,25 @@ std::vector<uint32_t> edgesOf(uint32_t shards, uint32_t size) {
 }  // namespace
 
 int main() {
-  for (int64_t m : {0, 1, 2, 5, 7, 50, 97}) {
+  for (int64_t m : {0, 1, 2, 5, 7, 50, 97, 144, 145}) {
     for (int64_t n : {0, 1, 7, 16, 17, 33, 131}) {
       for (uint32_t shards : {1, 2, 4, 8}) checkSum({m, n, edgesOf(shards, 9)});
     }
   }
   checkSum({3, 130, edgesOf(1024, 2)});
   checkSum({50, 18, edgesOf(4, 0)});
-  checkSum({50, 140, edgesOf(4, 300)});     // several blocks of k, and all of a packed
-  checkSum({49, 140, edgesOf(4, 700)});     // too many rows for that
+  checkSum({50, 140, edgesOf(4, 300)});     // a is narrow, and packed whole
+  checkSum({144, 130, {0, 1000, 1024}});    // the most of that, in several blocks of k
+  checkSum({145, 150, {0, 1000, 1024}});    // neither factor is narrow
+  checkSum({49, 140, edgesOf(4, 700)});     // too many rows to pack a
   checkSum({7, 2070, edgesOf(2, 260)});     // several blocks of columns
-  checkSum({2, 19, edgesOf(2, 40000)});     // b is packed panel by panel
+  checkSum({49, 500, edgesOf(2, 600)});     // and each packed once
+  checkSum({49, 50, edgesOf(2, 20000)});    // too many rows for that
+  checkSum({2, 19, edgesOf(2, 40000)});
+  // b is narrow, so the factors change places.
+  for (int64_t n : {0, 1, 8, 13, 144}) {
+    for (int64_t m : {145, 192, 203}) checkSum({m, n, edgesOf(4, 87)});
+  }
+  checkSum({1100, 9, edgesOf(2, 600)});
   return report();
 }

@@ -1,9 +1,20 @@
 // The inner loop of summed products of shards. Its chains are as short as a shard, so it adds them
 // to the sums of the shards before while they are in registers.
 
+// Rows of a block, and of one that is the only block.
 constexpr int64_t kSumRows = 48 / kTileRows * kTileRows;
+constexpr int64_t kSumRowsMax = 3 * kSumRows;
 // An entry of the stack of SHARDS-1: rows of a panel.
-constexpr int64_t kEntryFloats = kSumRows * kTileColumns;
+constexpr int64_t kEntryFloats = kSumRowsMax * kTileColumns;
+
+// The rows of the panel that is packed next. Tiles ask for one after every kStepsPerFetch of k,
+// which is about as fast as memory gives them to one core.
+struct RowsAhead {
+  const float *next = nullptr, *end = nullptr;
+  int64_t stride = 0;
+};
+
+constexpr int64_t kStepsPerFetch = 8;
 
 struct ShardTile {
   int64_t depth;
@@ -17,45 +28,51 @@ struct ShardTile {
   int64_t outStride;
 };
 
-template <int kRows, int kVectors>
-void shardTile(const ShardTile& t) {
-  constexpr int kSums = kRows * kVectors;
-  const float* from = t.resume ? t.entry : kZeros;
-  const int64_t step = t.resume ? kTileColumns : 0;
-  Vector sums[kSums];
-#pragma GCC unroll 64
-  for (int i = 0; i < kSums; i++) sums[i] = load(from + i / kVectors * step + i % kVectors * kW);
+// kPacked: a is packed in tiles of kRows.
+template <int kRows, int kVectors, bool kPacked>
+void shardTile(const ShardTile& t, RowsAhead* ahead) {
+  constexpr int64_t kColumns = kVectors * kW;
+  const int64_t aDepth = kPacked ? kRows : t.aDepth;
+  TileSums<kRows, kVectors> sums;
+  sums.read(t.resume ? t.entry : kZeros, t.resume ? kTileColumns : 0);
   const float* a = t.a;
   const float* b = t.b;
-#pragma GCC unroll 4
-  for (int64_t k = 0; k < t.depth; k++, a += t.aDepth, b += kVectors * kW) {
-#pragma GCC unroll 64
-    for (int i = 0; i < kSums; i++) {
-      sums[i] = fma(spread(a[i / kVectors]), load(b + i % kVectors * kW), sums[i]);
+  const float* next = ahead->next;
+#pragma GCC unroll 1
+  for (int64_t left = t.depth / kStepsPerFetch; left != 0; left--) {
+    if (next != ahead->end) {
+      for (int64_t line = 0; line < kTileColumns; line += kLineFloats) prefetchFar(next + line);
+      next += ahead->stride;
     }
+    sums.template extend<kStepsPerFetch>(a, 1, aDepth, b, kColumns);
+  }
+  ahead->next = next;
+#pragma GCC unroll 1
+  for (int64_t left = t.depth % kStepsPerFetch; left > 0; left--) {
+    sums.template extend<1>(a, 1, aDepth, b, kColumns);
   }
 #pragma GCC unroll 1
   for (int below = 1; below <= t.additions; below++) {
     const float* left = t.entry - below * kEntryFloats;
 #pragma GCC unroll 64
-    for (int i = 0; i < kSums; i++) {
-      sums[i] = add(load(left + i / kVectors * kTileColumns + i % kVectors * kW), sums[i]);
+    for (int i = 0; i < kRows * kVectors; i++) {
+      sums.of[i] = add(load(left + i / kVectors * kTileColumns + i % kVectors * kW), sums.of[i]);
     }
   }
-  float* out = t.out;
-  const int64_t stride = t.outStride;
-#pragma GCC unroll 64
-  for (int i = 0; i < kSums; i++) store(out + i / kVectors * stride + i % kVectors * kW, sums[i]);
+  sums.write(t.out, t.outStride);
 }
+
+using ShardKernel = void (*)(const ShardTile&, RowsAhead*);
 
 // The kernel of so many rows and vectors.
 template <int kRows = kTileRows, int kVectors = kTileVectors>
-inline auto shardTileOf(int64_t rows, int64_t vectors) -> void (*)(const ShardTile&) {
+inline ShardKernel shardTileOf(int64_t rows, int64_t vectors, bool packed) {
   if constexpr (kRows > 1) {
-    if (rows < kRows) return shardTileOf<kRows - 1, kVectors>(rows, vectors);
+    if (rows < kRows) return shardTileOf<kRows - 1, kVectors>(rows, vectors, packed);
   }
   if constexpr (kVectors > 1) {
-    if (vectors < kVectors) return shardTileOf<kRows, kVectors - 1>(rows, vectors);
+    if (vectors < kVectors) return shardTileOf<kRows, kVectors - 1>(rows, vectors, packed);
   }
-  return shardTile<kRows, kVectors>;
+  if (packed) return shardTile<kRows, kVectors, kRows == kTileRows>;
+  return shardTile<kRows, kVectors, false>;
 }

@@ -1,0 +1,8 @@
+// Included by the x86 levels of f32 inside their anonymous namespace.
+
+// The form that leaves the sum in its register. Given the choice of three, gcc moves the sums of a
+// tile from register to register, or to memory, once its loop is unrolled.
+inline Vector fma(Vector x, Vector y, Vector sum) {
+  asm("vfmadd231ps %2, %1, %0" : "+v"(sum) : "v"(x), "v"(y));
+  return sum;
+}

@@ -9,6 +9,9 @@
 namespace ganglion::binding {
 namespace {
 
+// The environments of a process that lend are one team.
+thread::SpareCpus spareCpus;
+
 // The arguments of a call and the environment that it belongs to; `ok` is false after a throw.
 template <size_t kCount>
 struct Call {
@@ -158,10 +161,11 @@ napi_value forceLevel(napi_env env, napi_callback_info info) {
 }
 
 napi_value setThreads(napi_env env, napi_callback_info info) {
-  Call<2> call(env, info);
+  Call<3> call(env, info);
   if (!call.ok) return nullptr;
   double count = 0;
   bool spins = false;
+  bool lends = false;
   napi_get_value_double(env, call.arguments[0], &count);
   if (!(count >= 1 && count <= thread::kMaxLanes) || count != static_cast<int>(count)) {
     char reason[80];
@@ -169,11 +173,13 @@ napi_value setThreads(napi_env env, napi_callback_info info) {
     napi_throw_range_error(env, kThreadsInvalid, reason);
     return nullptr;
   }
-  if (napi_get_value_bool(env, call.arguments[1], &spins) != napi_ok) {
-    napi_throw_type_error(env, kArgumentInvalid, "setThreads takes a number and a boolean");
+  if (napi_get_value_bool(env, call.arguments[1], &spins) != napi_ok ||
+      napi_get_value_bool(env, call.arguments[2], &lends) != napi_ok) {
+    napi_throw_type_error(env, kArgumentInvalid, "setThreads takes a number and two booleans");
     return nullptr;
   }
-  if (!call.environment->engine.lanes.resize(static_cast<int>(count), spins)) {
+  thread::SpareCpus* team = lends ? &spareCpus : nullptr;
+  if (!call.environment->engine.lanes.resize(static_cast<int>(count), spins, team)) {
     napi_throw_error(env, kThreadsInvalid, "the system starts no more threads");
   }
   return nullptr;

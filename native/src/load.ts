@@ -18,7 +18,7 @@ export interface Addon {
   level(): string;
   levels(): string[];
   forceLevel(level: string): void;
-  setThreads(threads: number, spins: boolean): void;
+  setThreads(threads: number, spins: boolean, lends: boolean): void;
   usage(): { environments: number; devices: number; workspaceBytes: number };
   pinThread(cpu: number): void;
   openclDevices(library: string): DeviceInfo[];

@@ -23,11 +23,12 @@ export interface CpuKernels {
   /**
    * From now on programs of this thread run on so many threads, from 1 to 256: this one and helpers
    * of its own, which end with it. They spin for a moment inside a call, except with
-   * `oversubscribe`, where they may be more than the CPUs.
+   * `oversubscribe`, where they may be more than the CPUs. With `lends`, the CPUs of a thread that
+   * is in no call help those that are, of the threads of this process that lend.
    * @throws RangeError NATIVE_THREADS_INVALID
    * @throws Error NATIVE_THREADS_INVALID if the system starts no more threads; there is one then.
    */
-  setThreads(threads: number, oversubscribe: boolean): void;
+  setThreads(threads: number, oversubscribe: boolean, lends?: boolean): void;
   /**
    * Makes shared memory known under a number from 0 to 63, and keeps it alive until the thread
    * ends. The same memory may be registered again.
@@ -173,9 +174,9 @@ function moduleOf(addon: Addon, environment: Environment): NativeModule {
     },
     levels: Object.freeze(addon.levels()),
     forceLevel: addon.forceLevel,
-    setThreads(threads, oversubscribe): void {
+    setThreads(threads, oversubscribe, lends = false): void {
       checkThreads(threads, oversubscribe);
-      addon.setThreads(threads, !oversubscribe);
+      addon.setThreads(threads, !oversubscribe, lends);
     },
     registerArena: addon.registerArena,
     run: addon.run,

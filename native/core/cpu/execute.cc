@@ -84,12 +84,13 @@ int64_t besideFloats(const DecodedProgram& program) {
 }
 
 Outcome runOps(Engine& engine, Message* message) {
-  const int lanes = engine.lanes.count();
   for (size_t i = 0; i < engine.program.ops.size(); i++) {
     const Op& op = engine.program.ops[i];
     if (readsComputedLabels(engine.program, op) && !checkLabels(engine.program, i, message)) {
       return Outcome::badLabel;
     }
+    engine.lanes.borrow();
+    const int lanes = engine.lanes.count();
     engine.rowShares.reset(lanes);
     const Operation& operation = operationOf(op.kind);
     const uint32_t pieces = pieceCount(operation.load(engine, op), lanes);
@@ -178,7 +179,7 @@ Outcome run(Engine* engine, const int32_t* words, uint64_t length, Message* mess
   }
   if (!checkGivenLabels(&engine->program, message)) return Outcome::badLabel;
   if (!engine->workspace.reserve(*engine->level->kernels, scratchFloats(engine->program),
-                                 engine->lanes.count(), besideFloats(engine->program))) {
+                                 engine->lanes.capacity(), besideFloats(engine->program))) {
     snprintf(message->text, sizeof message->text, "no memory is left for the scratch of kernels");
     return Outcome::outOfMemory;
   }

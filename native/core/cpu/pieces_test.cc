@@ -252,6 +252,36 @@ void lanes() {
   }
 }
 
+// LANES-5: CPUs are lent and reclaimed in the middle of a call.
+void borrowedLanes() {
+  const Everything everything(600, 300);
+  const std::vector<int32_t> words = everything.words();
+  const std::vector<float> expected = runWhole(everything, availableLevels().levels[0], 1);
+  struct Lender {
+    ganglion::thread::SpareCpus team;
+    const Engine* borrower = nullptr;
+    bool lends = false;
+    int loans = 0;
+  } lender;
+  const auto changeMind = [](void* context) {
+    Lender& self = *static_cast<Lender*>(context);
+    if (self.lends != (self.borrower->lanes.count() > 1)) return false;
+    self.loans += self.lends ? 1 : 0;
+    self.lends = !self.lends;
+    self.team.give(self.lends ? 1 : -1);
+    std::this_thread::sleep_for(std::chrono::milliseconds(3));
+    return false;
+  };
+  Engine engine({changeMind, &lender});
+  lender.borrower = &engine;
+  CHECK(engine.lanes.resize(1, true, &lender.team));
+  std::vector<float> memory = everything.memory();
+  useMemory(engine, memory);
+  Message message;
+  CHECK(run(&engine, words.data(), words.size(), &message) == Outcome::done);
+  CHECK(lender.loans > 0 && differing(memory, expected) == 0);
+}
+
 // ROWS-1: whichever lane comes first makes all rows of a product, if the others do not come.
 void lateLanes() {
   const Everything everything(301, 40);
@@ -355,6 +385,7 @@ int main() {
   cuts(7, 65);
   cuts(130, 200);
   lanes();
+  borrowedLanes();
   lateLanes();
   interruptions();
   CHECK(Workspace::liveBytes() == 0);

@@ -38,8 +38,9 @@ void shardTile(const ShardTile& t, RowsAhead* ahead) {
   const float* a = t.a;
   const float* b = t.b;
   const float* next = ahead->next;
+  const int64_t rounds = kRows == kTileRows ? t.depth / kStepsPerFetch : 0;
 #pragma GCC unroll 1
-  for (int64_t left = t.depth / kStepsPerFetch; left != 0; left--) {
+  for (int64_t left = rounds; left != 0; left--) {
     if (next != ahead->end) {
       for (int64_t line = 0; line < kTileColumns; line += kLineFloats) prefetchFar(next + line);
       next += ahead->stride;
@@ -48,7 +49,7 @@ void shardTile(const ShardTile& t, RowsAhead* ahead) {
   }
   ahead->next = next;
 #pragma GCC unroll 1
-  for (int64_t left = t.depth % kStepsPerFetch; left > 0; left--) {
+  for (int64_t left = t.depth - rounds * kStepsPerFetch; left > 0; left--) {
     sums.template extend<1>(a, 1, aDepth, b, kColumns);
   }
 #pragma GCC unroll 1

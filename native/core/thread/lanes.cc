@@ -13,6 +13,8 @@ namespace ganglion::thread {
 namespace {
 
 constexpr std::chrono::milliseconds kAskInterval{1};
+// The others of a team begin about when this one does: their CPUs only look spare until then.
+constexpr std::chrono::milliseconds kBorrowAfter{3};
 // About 50 microseconds: a little more than waking a thread takes.
 constexpr int kSpins = 2000;
 constexpr uint64_t kUnclaimed = 0xffffffffu;
@@ -48,29 +50,53 @@ std::thread startHelper(Lanes* lanes, void (*run)(Lanes*, int), int lane) {
 
 }  // namespace
 
-bool Lanes::resize(int count, bool spins) {
+bool Lanes::resize(int count, bool spins, SpareCpus* team) {
   endHelpers();
   spins_ = spins;
   const auto run = [](Lanes* lanes, int lane) {
     unpinCurrent();
     lanes->help(lane);
   };
+  const int most = team == nullptr ? count : std::min(2 * count, kMaxLanes);
+  count_ = own_ = count;
   try {
-    helpers_.reserve(static_cast<size_t>(count - 1));
-    for (int lane = 1; lane < count; lane++) helpers_.push_back(startHelper(this, run, lane));
+    helpers_.reserve(static_cast<size_t>(most - 1));
+    for (int lane = 1; lane < most; lane++) helpers_.push_back(startHelper(this, run, lane));
   } catch (const std::exception&) {
     endHelpers();
     return false;
   }
+  team_ = team;
+  if (team_ != nullptr) team_->give(own_);
   return true;
 }
 
 void Lanes::begin() {
   stop_.store(false, std::memory_order_relaxed);
   open_.store(true, std::memory_order_relaxed);
+  if (team_ == nullptr) return;
+  team_->reclaim(own_);
+  begun_ = std::chrono::steady_clock::now();
 }
 
-void Lanes::end() { open_.store(false, std::memory_order_relaxed); }
+void Lanes::borrow() {
+  if (team_ == nullptr || std::chrono::steady_clock::now() - begun_ < kBorrowAfter) return;
+  settle(capacity() - own_);
+}
+
+void Lanes::end() {
+  open_.store(false, std::memory_order_relaxed);
+  if (team_ == nullptr) return;
+  settle(0);
+  team_->give(own_);
+}
+
+void Lanes::settle(int wanted) {
+  const int before = count();
+  const int next = own_ + team_->settle(before - own_, wanted);
+  if (next != before) count_ = next;
+  if (next > before) count_.notify_all();
+}
 
 bool Lanes::stopped(int lane) {
   if (stop_.load(std::memory_order_relaxed)) return true;
@@ -85,7 +111,7 @@ bool Lanes::stopped(int lane) {
 
 void Lanes::shareRun(uint32_t pieces, Run run, const void* context) {
   if (pieces == 0) return;
-  if (helpers_.empty() || pieces == 1) {
+  if (count() == 1 || pieces == 1) {
     for (uint32_t piece = 0; piece < pieces && !stopped(0); piece++) run(context, piece, 0);
     return;
   }
@@ -137,7 +163,9 @@ bool Lanes::hasPiece() const {
 void Lanes::help(int lane) {
   int spun = 0;
   while (!ending_.load(std::memory_order_acquire)) {
-    if (runPiece(lane)) {
+    if (const int count = count_; lane >= count) {
+      count_.wait(count);
+    } else if (runPiece(lane)) {
       spun = 0;
     } else if (spins_ && spun < kSpins && open_.load(std::memory_order_relaxed)) {
       pause();
@@ -166,9 +194,14 @@ void Lanes::wakeHelpers() {
 
 void Lanes::endHelpers() {
   ending_.store(true, std::memory_order_seq_cst);
+  count_ = kMaxLanes;
+  count_.notify_all();
   wakeHelpers();
   for (std::thread& helper : helpers_) helper.join();
   helpers_.clear();
+  if (team_ != nullptr) team_->reclaim(own_);
+  team_ = nullptr;
+  count_ = own_ = 1;
   ending_.store(false, std::memory_order_relaxed);
 }
 

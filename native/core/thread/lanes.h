@@ -8,6 +8,8 @@
 //   `spins` false they never do.
 // LANES-4: once the interrupt was raised, pieces that have not begun are passed over. It is asked
 //   on the calling thread, at most once a millisecond, also while that waits for the helpers.
+// LANES-5: in a team, the lanes' CPUs are spare outside `begin` and `end`. In between, `borrow`
+//   adds lanes on spare CPUs, at most as many again; their helpers sleep at all other times.
 #pragma once
 
 #include <atomic>
@@ -17,6 +19,8 @@
 #include <mutex>
 #include <thread>
 #include <vector>
+
+#include "thread/spare_cpus.h"
 
 namespace ganglion::thread {
 
@@ -36,10 +40,16 @@ class Lanes {
   Lanes& operator=(const Lanes&) = delete;
 
   // From 1 to kMaxLanes lanes. False where the system starts no more threads: there is one lane.
-  bool resize(int count, bool spins);
-  int count() const { return static_cast<int>(helpers_.size()) + 1; }
+  // Not between `begin` and `end`. The `team` outlives this.
+  bool resize(int count, bool spins, SpareCpus* team = nullptr);
+  // Lanes that compute now.
+  int count() const { return count_.load(std::memory_order_relaxed); }
+  // Above the number of every lane that may be given a piece.
+  int capacity() const { return static_cast<int>(helpers_.size()) + 1; }
 
   void begin();
+  // Takes CPUs that have become spare, and gives back those that their owners use again.
+  void borrow();
   void end();
 
   // Calls work(piece, lane) for the pieces from 0 to `pieces`, in any order, on any lane.
@@ -61,6 +71,7 @@ class Lanes {
   bool runPiece(int lane);
   void awaitPieces();
   bool hasPiece() const;
+  void settle(int wanted);
   void help(int lane);
   void sleep();
   void wakeHelpers();
@@ -70,6 +81,9 @@ class Lanes {
   std::chrono::steady_clock::time_point asked_{};
   std::vector<std::thread> helpers_;
   bool spins_ = false;
+  int own_ = 1;
+  SpareCpus* team_ = nullptr;
+  std::chrono::steady_clock::time_point begun_{};
 
   // The job: its number in the upper half, and how many pieces nobody has claimed in the lower. A
   // claim that succeeds has met the job unfinished, so that run_ and context_ were its own.
@@ -83,6 +97,7 @@ class Lanes {
   std::condition_variable ended_;
   alignas(64) std::atomic<uint32_t> wakes_{0};
   std::atomic<int> sleepers_{0};
+  std::atomic<int> count_{1};
   std::atomic<bool> open_{false};
   std::atomic<bool> stop_{false};
   std::atomic<bool> ending_{false};

@@ -1,4 +1,4 @@
-// LANES-1 to -4, with many small jobs so that helpers come late, in time and not at all.
+// LANES-1 to -5, with many small jobs so that helpers come late, in time and not at all.
 #include "thread/lanes.h"
 
 #include <atomic>
@@ -123,6 +123,83 @@ void resizes() {
   }
 }
 
+// Without keeping any.
+int spareOf(SpareCpus& team) {
+  const int count = team.settle(0, kMaxLanes);
+  team.settle(count, 0);
+  return count;
+}
+
+// A bit for each lane that takes part in a job which waits for `count()` of them.
+uint32_t lanesAtWork(Lanes& lanes) {
+  std::atomic<int> present{0};
+  std::atomic<uint32_t> met{0};
+  lanes.share(20, [&](uint32_t, int lane) {
+    met.fetch_or(1u << lane);
+    present++;
+    while (present < lanes.count()) std::this_thread::yield();
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  });
+  return met;
+}
+
+// LANES-5, SPARE-1.
+void lends() {
+  SpareCpus team;
+  {
+    Lanes one, two, three;
+    CHECK(one.resize(1, true, &team) && two.resize(2, true, &team) && three.resize(3, true, &team));
+    CHECK(spareOf(team) == 6);
+    for (Lanes* lanes : {&one, &two, &three}) lanes->begin();
+    CHECK(lanesAtWork(two) == 0b11);
+    two.borrow();
+    CHECK(two.count() == 2);
+    one.end();
+    two.borrow();
+    three.borrow();
+    CHECK(lanesAtWork(two) == 0b111 && three.count() == 3);
+    three.end();
+    two.borrow();
+    CHECK(lanesAtWork(two) == 0b1111 && spareOf(team) == 2);
+    three.begin();
+    two.borrow();
+    CHECK(two.count() == 3 && spareOf(team) == 0);
+    two.end();
+    three.end();
+    CHECK(two.count() == 2 && spareOf(team) == 6);
+    CHECK(three.resize(3, true) && spareOf(team) == 3);
+  }
+  CHECK(spareOf(team) == 0);
+}
+
+// Calls of unequal lengths on three threads: every piece runs once, and no CPU is lost.
+void lendsAmongThreads() {
+  SpareCpus team;
+  Lanes members[3];
+  for (Lanes& lanes : members) CHECK(lanes.resize(1, true, &team));
+  std::atomic<int> strange{0}, borrowed{0};
+  const auto calls = [&](int member) {
+    Lanes& lanes = members[member];
+    for (int call = 0; call < 20 * (member + 1); call++) {
+      lanes.begin();
+      for (int job = 0; job < 10 * (call % 7); job++) {
+        std::this_thread::sleep_for(std::chrono::microseconds(100));
+        lanes.borrow();
+        borrowed += lanes.count() - 1;
+        std::vector<int> runs(5);
+        lanes.share(5, [&](uint32_t piece, int) { runs[piece]++; });
+        if (runs != std::vector<int>(5, 1)) strange++;
+      }
+      lanes.end();
+      std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    }
+  };
+  std::thread others[] = {std::thread(calls, 1), std::thread(calls, 2)};
+  calls(0);
+  for (std::thread& other : others) other.join();
+  CHECK(strange == 0 && borrowed > 0 && spareOf(team) == 3);
+}
+
 }  // namespace
 
 int main() {
@@ -135,5 +212,7 @@ int main() {
   stops(3);
   stopsWhileWaiting();
   resizes();
+  lends();
+  lendsAmongThreads();
   return report();
 }

@@ -4,8 +4,8 @@
  *
  * `?driver=NAME&module=<URL>` is the first device of a driver, with `bf16` for a run that has
  * such products. Without it the backend is the cpu:
- * `?native=<URL>` names the kernels to inject, with `threads=N` and `oversubscribe` for how many
- * threads they compute on; without them it runs WebAssembly and TypeScript (decision 0003).
+ * `?native=<URL>` names the kernels to inject, with `threads=N`, `oversubscribe` and `lends` as
+ * `cpu` takes them; without them it runs WebAssembly and TypeScript (decision 0003).
  */
 import { cpu } from '@ganglion/gpu';
 import type { BackendFactory } from '@ganglion/gpu/contract';
@@ -21,6 +21,7 @@ async function cpuDevice(): Promise<BackendFactory> {
     kernels: native === null ? undefined : await loadKernels(native),
     threads: Number(searchParams.get('threads') ?? 1),
     oversubscribe: searchParams.has('oversubscribe'),
+    lends: searchParams.has('lends'),
   });
 }
 

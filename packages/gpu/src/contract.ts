@@ -134,10 +134,11 @@ export interface NativeKernels {
   forceLevel(level: string): void;
   /**
    * From now on programs of this thread run on so many threads: this one and helpers of its own.
-   * With `oversubscribe` they may be more than the CPUs, and never spin (KERNELS-H1).
+   * With `oversubscribe` they may be more than the CPUs, and never spin (KERNELS-H1). With `lends`,
+   * the CPUs of a thread that runs no program help the other threads that lend.
    * @throws RangeError for a number that this machine does not take.
    */
-  setThreads(threads: number, oversubscribe: boolean): void;
+  setThreads(threads: number, oversubscribe: boolean, lends: boolean): void;
   /** Makes an arena known; registering the same memory again is allowed. */
   registerArena(id: number, bytes: Uint8Array): void;
   /**

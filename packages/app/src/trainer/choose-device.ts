@@ -23,6 +23,8 @@ export interface DeviceRequest {
   /** Threads that each worker computes on. */
   readonly threads: number;
   readonly oversubscribe: boolean;
+  /** Whether workers lend their CPUs to each other (decision 0035). */
+  readonly lends: boolean;
   /** Whether the run has products of bf16. */
   readonly hasBf16: boolean;
 }
@@ -116,7 +118,7 @@ function installed(specifier: string, from: string, device: DriverName): string 
 }
 
 async function chooseCpu(request: DeviceRequest): Promise<ChosenDevice> {
-  const { native, module, threads, oversubscribe } = request;
+  const { native, module, threads, oversubscribe, lends } = request;
   if (native === false) return plain(threads, undefined);
   try {
     const url = resolveModule(native ?? DEFAULT_NATIVE, module);
@@ -125,6 +127,7 @@ async function chooseCpu(request: DeviceRequest): Promise<ChosenDevice> {
     device.searchParams.set('native', url);
     if (threads > 1) device.searchParams.set('threads', String(threads));
     if (oversubscribe) device.searchParams.set('oversubscribe', 'true');
+    if (lends) device.searchParams.set('lends', 'true');
     const backend = { module: device.href, name: FACTORY };
     const title = `native ${level}${threads === 1 ? '' : ` on ${threads} threads`}`;
     return { ...CPU, backend, title, profile: 'fma-f32', note: undefined };

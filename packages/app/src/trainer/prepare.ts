@@ -51,6 +51,7 @@ export async function prepare(
   const { device: name, native, threads, oversubscribe } = options;
   const device = await chooseDevice({
     device: name, native, module, threads, oversubscribe, hasBf16: definition.precision === 'bf16',
+    lends: workers > 1 && workers * threads <= cpuCount,
   });
   const plan = planRun(definition, workers, device);
   const folder = new RunFolder({ runs: options.runs, name: options.name ?? nameOf(module) });

@@ -58,14 +58,15 @@ test('threads are the kernels\' own, and refused without them or where they refu
   const asked: unknown[] = [];
   const kernels: NativeKernels = {
     level: 'avx2', levels: ['avx2'], forceLevel: () => {}, registerArena: () => {}, run: () => {},
-    setThreads: (threads, oversubscribe) => {
+    setThreads: (threads, oversubscribe, lends) => {
       if (threads > 3) throw new RangeError('3 at most');
-      asked.push([threads, oversubscribe]);
+      asked.push([threads, oversubscribe, lends]);
     },
   };
   create({ kernels });
   create({ kernels, threads: 3, oversubscribe: true });
-  expect(asked).toEqual([[1, false], [3, true]]);
+  create({ kernels, lends: true });
+  expect(asked).toEqual([[1, false, false], [3, true, false], [1, false, true]]);
   expect(() => create({ kernels, threads: 4 })).toThrow(invalid('cpu: 3 at most'));
   expect(() => create({ kernels, threads: 0 })).toThrow(
     invalid('threads is 0, it is an integer from 1'),

@@ -41,9 +41,10 @@ export function cpu(options: CpuOptions = {}): BackendFactory<'cpu'> {
 
 function partsOf(
   { arenas, allocator }: BackendComponents,
-  { kernels, wasm, threads, oversubscribe }: ResolvedCpuOptions,
+  options: ResolvedCpuOptions,
 ): BackendParts<'cpu', Memory> {
-  setThreads(kernels, threads, oversubscribe);
+  const { kernels, wasm } = options;
+  setThreads(options);
   for (const arena of arenas) kernels?.registerArena(arena.id, new Uint8Array(arena.memory.buffer));
   const memory = new ArenaMemory(arenas, allocator);
   const scratch = new Scratch<Memory>((sizeBytes) => memory.take(sizeBytes));
@@ -142,13 +143,9 @@ class ArenaMemory {
   }
 }
 
-function setThreads(
-  kernels: NativeKernels | undefined,
-  threads: number,
-  oversubscribe: boolean,
-): void {
+function setThreads({ kernels, threads, oversubscribe, lends }: ResolvedCpuOptions): void {
   try {
-    kernels?.setThreads(threads, oversubscribe);
+    kernels?.setThreads(threads, oversubscribe, lends);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     throw new GpuError('GPU_OPTION_INVALID', `cpu: ${error.message}`, { cause: error });

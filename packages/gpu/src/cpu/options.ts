@@ -25,6 +25,12 @@ export interface CpuOptions {
    * @default false
    */
   readonly oversubscribe?: boolean | undefined;
+  /**
+   * For workers of one process that wait for each other: while one runs no program, native kernels
+   * of the others that lend compute on its CPUs too. Does not change any result.
+   * @default false
+   */
+  readonly lends?: boolean | undefined;
 }
 
 /** Every option, set. */
@@ -33,10 +39,11 @@ export interface ResolvedCpuOptions {
   readonly wasm: boolean;
   readonly threads: number;
   readonly oversubscribe: boolean;
+  readonly lends: boolean;
 }
 
 export const cpuDefaults: ResolvedCpuOptions = Object.freeze({
-  kernels: undefined, wasm: true, threads: 1, oversubscribe: false,
+  kernels: undefined, wasm: true, threads: 1, oversubscribe: false, lends: false,
 });
 
 /** @throws GpuError GPU_OPTION_INVALID */

@@ -14,9 +14,13 @@ interface Mark {
 /** Steps per second over the last seconds. */
 export class StepRate {
   readonly #marks: Mark[] = [];
+  #count = 0;
 
   mark(step: number, atMs: number): void {
     this.#marks.push({ step, atMs });
+    this.#count += 1;
+    // The first steps link and compile: they count only while no others are known.
+    if (this.#count === 3) this.#marks.shift();
     while ((this.#marks[1]?.atMs ?? atMs) < atMs - WINDOW_MS) this.#marks.shift();
   }
 

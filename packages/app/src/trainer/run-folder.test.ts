@@ -116,11 +116,21 @@ describe('run folder', () => {
 });
 
 describe('step rate', () => {
+  it('forgets the start once later steps are known', () => {
+    const rate = new StepRate();
+    rate.mark(0, 0);
+    rate.mark(4, 800);
+    expect(rate.stepsPerSecond).toBe(5);
+    rate.mark(8, 900);
+    expect(rate.stepsPerSecond).toBe(40);
+  });
+
   it('looks back over the last seconds', () => {
     const rate = new StepRate();
     expect(rate.stepsPerSecond).toBe(0);
-    rate.mark(0, 0);
+    rate.mark(0, -1);
     expect(rate.stepsPerSecond).toBe(0);
+    rate.mark(0, 0);
     rate.mark(49, 999);
     expect(rate.isSteady).toBe(false);
     rate.mark(50, 1_000);

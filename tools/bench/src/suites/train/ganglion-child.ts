@@ -2,7 +2,7 @@
  * Ganglion's side of the train suite, through the app's trainer with default shards. Arguments:
  * name of the training script, workers, steps of a sample, size of the case, and `cuda` for a GPU.
  * A sample is a run of one pass over the data in a folder of its own, timed from the first progress
- * after WARMUP of its steps to the last step. All runs must end with the same weights.
+ * after WARMUP steps to the last step. All runs must end with the same weights.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,14 +22,18 @@ const name = process.argv[2] ?? '';
 const workers = Number(process.argv[3]);
 const steps = Number(process.argv[4]);
 const DEVICE = process.argv[6] === 'cuda' ? 'cuda' : 'cpu';
-/** On a GPU progress is seconds apart, and the first comes after all compiling and capturing. */
-const WARMUP = DEVICE === 'cuda' ? 0 : 0.25;
+const SIZE = process.argv[5] ?? 'full';
+/**
+ * Steps before those of a sample: a peer stays warm from sample to sample, but every run has new
+ * threads. On a GPU progress is seconds apart, and the first comes after all compiling.
+ */
+const WARMUP = DEVICE === 'cuda' || SIZE === 'small' ? 0 : steps;
 /** Peers write no checkpoints; ours comes after the last step. */
 const CHECKPOINT_EVERY_MS = 86_400_000;
 const script = SCRIPTS[name];
 if (script === undefined) throw new Error(`no training script ${name}`);
-script.searchParams.set('steps', String(steps));
-script.searchParams.set('size', process.argv[5] ?? 'full');
+script.searchParams.set('steps', String(WARMUP + steps));
+script.searchParams.set('size', SIZE);
 
 /** What is seen of a run. */
 interface Seen {
@@ -68,7 +72,7 @@ async function runOnce(): Promise<Seen> {
     } else if (event.kind === 'progress' && peak !== undefined) {
       const { step, loss } = event.progress;
       losses.push(loss);
-      if (step < WARMUP * steps) return;
+      if (step < WARMUP) return;
       if (start === undefined) start = mark(step);
       else end = mark(step);
       peakMemoryMiB = peak();
@@ -110,7 +114,7 @@ await serveSamples({
     return {
       seconds: (end.ms - start.ms) / 1_000,
       cpuSeconds: (end.cpuMs - start.cpuMs) / 1_000,
-      completed: end.step,
+      completed: end.step - WARMUP,
       check,
       figures: {
         timedSteps: end.step - start.step,

@@ -71,6 +71,16 @@ inline void transposeBlock(const float* from, int64_t stride, float* to, int64_t
   }
 }
 
+template <typename Each>
+inline float fold(Vector x, Each each) {
+  for (int half = kWidth / 2; half > 0; half /= 2) {
+    Vector upper = x;
+    for (int i = 0; i < half; i++) upper[i] = x[half + i];
+    x = each(x, upper);
+  }
+  return x[0];
+}
+
 #include "cpu/cached_stores.inc"
 
 #include "cpu/kernels.inc"

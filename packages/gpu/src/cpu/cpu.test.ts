@@ -35,13 +35,13 @@ test('cpu says what it is, without and with native kernels', () => {
 
 test('options that cpu does not have are refused', () => {
   expect(resolveCpuOptions()).toEqual({
-    kernels: undefined, wasm: true, threads: 1, oversubscribe: false,
+    kernels: undefined, wasm: true, threads: 1, oversubscribe: false, lends: false,
   });
   const options: object = { lanes: 4 };
   expect(() => cpu(options)).toThrow(
     expect.objectContaining({
       code: 'GPU_OPTION_INVALID',
-      message: 'cpu has no option lanes; its options are kernels, wasm, threads, oversubscribe',
+      message: 'cpu has no option lanes; its options are kernels, wasm, threads, oversubscribe, lends',
     }),
   );
 });

@@ -1,0 +1,19 @@
+import { nodeThreads } from '@ganglion/runtime';
+import { expect, test } from 'vitest';
+
+import { resolveTrainOptions } from './options.js';
+import { prepare } from './prepare.js';
+
+const GPT = new URL('../fixtures/tiny-gpt.ts', import.meta.url);
+const native = 'data:text/javascript,export const native = () => ({ kernels: { run() {} } })';
+
+test.each([
+  { workers: 1, threads: 1, lends: false },
+  { workers: 2, threads: 1, lends: true },
+  { workers: 2, threads: 2, lends: true },
+  { workers: 2, threads: 3, lends: false },
+])('on 4 CPUs, $workers workers of $threads threads lend: $lends', async ({ lends, ...counts }) => {
+  const options = resolveTrainOptions({ ...counts, native, oversubscribe: true, name: 'unmade' });
+  const { device } = await prepare(GPT, options, { ...nodeThreads(), cpuCount: 4 });
+  expect(new URL(device.backend.module).searchParams.has('lends')).toBe(lends);
+});

@@ -76,9 +76,10 @@ test('factors and operands of other dtypes are refused by name', () => {
   const [a, b] = [tape.input([2, 3]), tape.input([3, 2])];
   const half = tape.cast(a, 'bf16');
   const bf16 = "matmul: b is f32, needed is bf16, which cast(…, 'bf16') gives";
-  expect(() => tape.matmul(half, b)).toThrow(refused(bf16));
-  expect(() => tape.matmul(b, half)).toThrow(refused(`matmul: b is bf16, ${F32}`));
-  expect(() => tape.relu(half)).toThrow(refused(`map: input 0 is bf16, ${F32}`));
+  expect(() => tape.matmul(half, b)).toThrow(refused(`${bf16}; it was given (2, 3) and (3, 2)`));
+  expect(() => tape.matmul(b, half))
+    .toThrow(refused(`matmul: b is bf16, ${F32}; it was given (3, 2) and (2, 3)`));
+  expect(() => tape.relu(half)).toThrow(refused(`relu: the tensor (2, 3) is bf16, ${F32}`));
 });
 
 test('a product of bf16 adds of two terms the later first', () => {

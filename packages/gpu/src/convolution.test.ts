@@ -112,7 +112,8 @@ test.each(CASES)('pools of %o', (options) => {
 test.each<[string, (tape: Tape, x: Tensor) => Tensor, string]>([
   [
     'no image', (tape) => conv2d(tape, tape.input([2, 3]), tape.input([9, 1]), { size: [3, 3] }),
-    'conv2d: the image is (2, 3), it is (batch, rows, columns, channels)',
+    'conv2d: the image is (2, 3), it is (batch, rows, columns, channels); it was given (2, 3) ' +
+      'and (9, 1)',
   ],
   [
     'a window that does not fit', (tape, x) => maxPool2d(tape, x, { size: [8, 1] }),
@@ -132,7 +133,7 @@ test.each<[string, (tape: Tape, x: Tensor) => Tensor, string]>([
     'a filter of other windows',
     (tape, x) => conv2d(tape, x, tape.input([9, 4]), { size: [3, 3] }),
     'conv2d: filter is (9, 4), needed is (27, 4): a row for each number of a window, rows · ' +
-      'columns · channels',
+      'columns · channels; it was given (2, 7, 6, 3) and (9, 4)',
   ],
 ])('%s is refused', (_, build, message) => {
   const tape = createTape();

@@ -256,16 +256,30 @@ describe('EAGER-2, KERNELS-A1: scope', () => {
 });
 
 describe('refusals', () => {
-  test('use after free, of another Eager, and after close', () => {
+  test('a tensor of another device names operation, shapes and rule, and leaks nothing', () => {
+    const { eager } = fixture();
+    const own = eager.tensor([1, 2], [1, 2]);
+    const foreign = fixture().eager.tensor([2, 3], [1, 2, 3, 4, 5, 6]);
+    expect(() => eager.run([own, foreign], (t, a, b) => t.matmul(t.relu(a), b))).toThrow(
+      expect.objectContaining({
+        code: 'GPU_DEVICE_MISMATCH',
+        message: 'matmul on cpu was given (1, 2) and (2, 3) of another Eager on cpu: a tensor ' +
+          'stays with the Eager that made it, whose read(…) gives its numbers',
+      }),
+    );
+    expect(() => eager.read(foreign)).toThrow('read on cpu was given (2, 3) of another Eager');
+    expect(() => eager.free(foreign)).toThrow('free on cpu was given (2, 3) of another Eager');
+    expect(eager.live).toBe(1);
+  });
+
+  test('use after free, and after close', () => {
     const { eager } = fixture();
     const x = eager.tensor([2, 3], [1, 2, 3, 4, 5, 6]);
     eager.free(x);
-    const message = 'the tensor (2, 3) was freed, or is not of this Eager';
+    const message = 'the tensor (2, 3) was freed';
     expect(() => eager.read(x)).toThrow(stale(message));
     expect(() => eager.run([x], square)).toThrow(stale(message));
     expect(() => eager.free(x)).toThrow(stale(message));
-    const foreign = fixture().eager.tensor([2, 3], [1, 2, 3, 4, 5, 6]);
-    expect(() => eager.read(foreign)).toThrow(stale(message));
     const y = eager.tensor([1], [1]);
     eager.close();
     eager.close();

@@ -6,6 +6,7 @@ import type { Launch, Storage } from './eager-views.js';
 import { bindInputs, shareOutputs } from './eager-views.js';
 import { GpuError } from './errors.js';
 import { fuseMaps } from './fuse-maps.js';
+import { operandsOf } from './operands.js';
 import { byteLength, checkShape, DTYPES, elementCount, formatShape } from './shape.js';
 import { createTape } from './tape.js';
 import type { Tape, Tensor } from './tensor.js';
@@ -26,6 +27,8 @@ import type { Tape, Tensor } from './tensor.js';
 export interface EagerTensor {
   readonly shape: Shape;
   readonly dtype: DType;
+  /** The name of that backend. */
+  readonly device: string;
 }
 
 /** What `run` gives back for what was recorded. */
@@ -44,7 +47,8 @@ export interface Eager {
   /**
    * Runs what `record` records on the tape, where `inputs` are given as inputs. It returns results
    * of the tape's operations, one or a list.
-   * @throws GpuError what the tape refuses, GPU_STALE_SLOT, GPU_OUT_OF_MEMORY; nothing is made then
+   * @throws GpuError what the tape refuses, GPU_STALE_SLOT, GPU_DEVICE_MISMATCH for a tensor of
+   *   another `Eager`, GPU_OUT_OF_MEMORY; nothing is made then
    */
   run<Inputs extends readonly EagerTensor[], Result extends Tensor | readonly Tensor[]>(
     inputs: readonly [...Inputs],
@@ -78,6 +82,8 @@ export function createEager(backend: Backend): Eager {
 class EagerTensors implements Eager {
   readonly #backend: Backend;
   readonly #storages = new Map<EagerTensor, Storage>();
+  /** Also those that were freed. */
+  readonly #made = new WeakSet<EagerTensor>();
   /** Tensors that have each slot. */
   readonly #holders = new Map<Slot, number>();
   readonly #compiled: CompiledPrograms;
@@ -130,16 +136,23 @@ class EagerTensors implements Eager {
     const results = resultsOf(recorded);
     const unique = [...new Set(results)];
     const outputs = unique.map((result) => outputOf(tape, result));
+    const program = tape.program();
+    const foreign = symbols.find((_, index) => !this.#made.has(inputs[index] as EagerTensor));
+    if (foreign !== undefined) {
+      const reader = program.ops.find((op) => operandsOf(op).reads.includes(foreign.id));
+      this.#checkOwn(reader?.kind ?? 'run', inputs);
+    }
     // Only now, as `record` may have freed one.
     const given = new Map(symbols.map(({ id }, index) =>
       [id, this.#storageOf(inputs[index] as EagerTensor)])); // one for each
-    const made = this.#launch(bindInputs(fuseMaps(tape.program()), given), outputs);
+    const made = this.#launch(bindInputs(fuseMaps(program), given), outputs);
     const found = results.map((result) => made[unique.indexOf(result)]);
     return (Array.isArray(recorded) ? found : found[0]) as EagerOf<Result>;
   }
 
   read(tensor: EagerTensor): Float32Array | Int32Array | Uint8Array {
     checkArgument('read: a', tensor, 'a tensor');
+    this.#checkOwn('read', [tensor]);
     const { slot, view } = this.#storageOf(tensor);
     const { shape, dtype } = tensor;
     const wanted = dtype === 'bf16' || dtype === 'f16' ? 'f32' : dtype;
@@ -174,6 +187,7 @@ class EagerTensors implements Eager {
 
   free(tensor: EagerTensor): void {
     checkArgument('free: a', tensor, 'a tensor');
+    this.#checkOwn('free', [tensor]);
     const { slot } = this.#storageOf(tensor);
     const others = (this.#holders.get(slot) ?? 0) - 1;
     if (others > 0) this.#holders.set(slot, others);
@@ -222,17 +236,27 @@ class EagerTensors implements Eager {
   #hold(storage: Storage, shape: Shape, dtype: DType): EagerTensor {
     const { slot } = storage;
     this.#holders.set(slot, (this.#holders.get(slot) ?? 0) + 1);
-    const tensor = Object.freeze({ shape: Object.freeze([...shape]), dtype });
+    const device = this.#backend.name;
+    const tensor = Object.freeze({ shape: Object.freeze([...shape]), dtype, device });
+    this.#made.add(tensor);
     this.#storages.set(tensor, storage);
     this.#scopes.at(-1)?.add(tensor);
     return tensor;
   }
 
+  #checkOwn(operation: string, tensors: readonly EagerTensor[]): void {
+    if (tensors.every((tensor) => this.#made.has(tensor))) return;
+    const given = tensors.map((tensor) => formatShape(tensor.shape) +
+      (this.#made.has(tensor) ? '' : ` of another Eager on ${tensor.device ?? 'no device'}`));
+    const message = `${operation} on ${this.#backend.name} was given ${given.join(' and ')}: a ` +
+      'tensor stays with the Eager that made it, whose read(…) gives its numbers';
+    throw new GpuError('GPU_DEVICE_MISMATCH', message);
+  }
+
   #storageOf(tensor: EagerTensor): Storage {
     const storage = this.#storages.get(tensor);
     if (storage !== undefined) return storage;
-    const message = `the tensor ${formatShape(tensor.shape)} was freed, or is not of this Eager`;
-    throw new GpuError('GPU_STALE_SLOT', message);
+    throw new GpuError('GPU_STALE_SLOT', `the tensor ${formatShape(tensor.shape)} was freed`);
   }
 }
 

@@ -40,7 +40,7 @@ test('whole numbers are computed with once they are cast', () => {
   const found = runOracle(program, new Map([[x, [1, -2, 3, -4, 5, 2 ** 24]]])).get(logits);
   expect(Array.from(found ?? [])).toEqual([1, 0, 3, 0, 5, 2 ** 24]);
   expect(() => recordSegment({ ...whole, build: (builder, i) => builder.relu(i) })).toThrow(
-    "map: input 0 is i32, needed is f32, which cast(…, 'f32') gives",
+    "relu: the tensor (1, 3) is i32, needed is f32, which cast(…, 'f32') gives",
   );
 });
 

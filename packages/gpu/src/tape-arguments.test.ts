@@ -8,7 +8,7 @@ import { element, expression } from './expression.js';
 import { createTape } from './tape.js';
 import type { Tape, Tensor } from './tensor.js';
 import { runOracle } from './testing/index.js';
-import { slice, transpose } from './views.js';
+import { reshape, slice, transpose } from './views.js';
 
 type Build = (tape: Tape, a: Tensor) => Tensor;
 
@@ -60,6 +60,9 @@ test.each<[string, number, Build]>([
   ['softmax', 1, (t, a) => t.softmax(a)],
   ['the gradient of softmax', 0, gradientOf((t, a) => t.softmax(a))],
   ['normalize', 0, (t, a) => t.normalize(a).out],
+  ['reshape', 3, (t, a) => t.reduce(reshape(t, a, [1]), 'sum')],
+  ['crossEntropy', 0, (t, a) => crossEntropy(t, a, t.argmax(a))],
+  ['the gradient of crossEntropy', 0, gradientOf((t, a) => crossEntropy(t, a, t.argmax(a)))],
   ['transpose', 3, (t, a) => transpose(t, a, [])],
 ])('%s of rank 0', (_name, result, build) => {
   expect(run([], [3], build)).toEqual([[], [result]]);

@@ -57,7 +57,8 @@ const refusals: readonly [string, (tape: Tape) => unknown, string, string][] = [
     'a bias of another length',
     (tape) => tape.matmul(tape.input([2, 3]), tape.input([3, 5]), { bias: tape.input([4]) }),
     'GPU_SHAPE_MISMATCH',
-    'matmul: bias is (4), needed is (5): one number for each column of the product',
+    'matmul: bias is (4), needed is (5): one number for each column of the product; it was ' +
+      'given (2, 3) and (3, 5)',
   ],
   [
     'batches of other sizes',
@@ -83,7 +84,7 @@ const refusals: readonly [string, (tape: Tape) => unknown, string, string][] = [
     'a vector in a product',
     (tape) => tape.matmul(tape.input([3]), tape.input([3, 5])),
     'GPU_SHAPE_MISMATCH',
-    'matmul: a is (3), it has two dimensions or more',
+    'matmul: a is (3), it has two dimensions or more; it was given (3) and (3, 5)',
   ],
   [
     'a sum of unequal shapes',
@@ -96,7 +97,7 @@ const refusals: readonly [string, (tape: Tape) => unknown, string, string][] = [
     (tape) => tape.softmaxCrossEntropy(tape.input([3, 2]), tape.input([3]), { scale: 1 }),
     'GPU_DTYPE_MISMATCH',
     'softmaxCrossEntropy of logits (3, 2): labels is f32, needed is i32, which ' +
-      "cast(…, 'i32') gives",
+      "cast(…, 'i32') gives; it was given (3, 2) and (3)",
   ],
   [
     'a label too many',

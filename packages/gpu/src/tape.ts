@@ -9,7 +9,7 @@ import { ACTIVATIONS, ADD, RELU } from './named-expressions.js';
 import { readsRows, rowNumbers } from './expression.js';
 import { operandsOf } from './operands.js';
 import {
-  checkDtype, checkOptions, checkStream, factorDtype, leadingAxes, mismatch,
+  checkDtype, checkF32, checkOptions, checkStream, factorDtype, leadingAxes, mismatch,
 } from './operand-check.js';
 import type { OperationDefinition } from './operation.js';
 import { ProgramBuilder } from './program-builder.js';
@@ -19,6 +19,7 @@ import {
 } from './shape.js';
 import { TapeAttentions } from './tape-attentions.js';
 import { TapeConvolutions } from './tape-convolutions.js';
+import { nameOperands } from './tape-mismatches.js';
 import { TapeRows } from './tape-rows.js';
 import { TapeValues } from './tape-values.js';
 import { TapeViews } from './tape-views.js';
@@ -34,7 +35,7 @@ const MATMUL_OPTIONS = ['bias', 'activation', 'residual', ...TRANSPOSES, 'packed
  * it recorded. Shapes are checked when an operation is recorded.
  */
 export function createTape(): Tape {
-  return new RecordingTape();
+  return nameOperands(new RecordingTape());
 }
 
 class RecordingTape implements Tape {
@@ -179,11 +180,13 @@ class RecordingTape implements Tape {
       mismatch(`${what}: ${formatShape(b.shape)} is added to ${formatShape(a.shape)}: aligned at ` +
         'the last axis, sizes are equal or 1');
     }
+    for (const operand of [a, b]) checkF32(what, operand);
     return this.map(ADD, [a, b])[0] as Tensor; // one result
   }
 
   relu(a: Tensor): Tensor {
-    return this.map(RELU, [this.#values.own('relu: a', a)])[0] as Tensor; // one result
+    checkF32('relu', this.#values.own('relu: a', a));
+    return this.map(RELU, [a])[0] as Tensor; // one result
   }
 
   shardMatmul(a: Tensor, b: Tensor, edges: readonly number[], sum = false): Tensor {

@@ -153,7 +153,7 @@ test.each<[string, Build, string]>([
   [
     'a gradient that does not fit',
     (tape, a) => tape.viewGradient(a, { offset: 0, sizes: [5], strides: [1] }, [6]),
-    'viewGradient: a view of (5) elements in (2, 3)',
+    'viewGradient: a view of (5) elements in (2, 3); it was given (2, 2, 3)',
   ],
 ])('%s is refused', (_, build, message) => {
   const tape = createTape();

@@ -14,7 +14,10 @@ import { stridesOf } from './view.js';
 /** What these record with: a tape or the builder of a segment. */
 export type ViewTape = Pick<Tape, 'view' | 'viewGradient' | 'concat'>;
 
-/** (B,…) as (B, …shape), or all of it as `shape`, of as many elements in the same order. */
+/**
+ * (B,…) as (B, …shape), or all of it as `shape`, of as many elements in the same order. Rank 0 has
+ * no samples: always all of it.
+ */
 export function reshape(
   tape: Pick<Tape, 'view'>,
   a: Tensor,
@@ -23,6 +26,7 @@ export function reshape(
 ): Tensor {
   checkOperands('reshape', tape, { a });
   checkShape(shape, 'reshape');
+  if (a.shape.length === 0 && of === 'samples') return reshape(tape, a, shape, 'all');
   const count = elementCount(of === 'all' ? a.shape : a.shape.slice(1));
   if (count !== elementCount(shape)) {
     const rule = of === 'all'

@@ -25,7 +25,7 @@ inline void addToRow(const MapStep& step, const float* from, int64_t count, RowN
 }
 
 inline float endOfRow(const MapStep& step, const RowNumber& number) {
-  if (step.function == ElementFunction::rowMax) return number.most;
+  if (step.function == ElementFunction::rowMax) return number.most + 0.0f;  // of zeros +0
   Vector lanes[kLaneVectors];
   for (int lane = 0; lane < kLaneVectors; lane++) lanes[lane] = load(number.lanes + lane * kW);
   return sumOfLanes(lanes);

@@ -2,7 +2,7 @@
 
 constexpr int kLaneVectors = kSumLanes / kWidth;
 
-// NaN where there is one; of zeros +0.
+// NaN where there is one; of +0 and -0 either.
 inline float largest(const float* row, int64_t columns) {
   const float lowest = -__builtin_inff();
   Vector held = spread(lowest);
@@ -10,7 +10,7 @@ inline float largest(const float* row, int64_t columns) {
     const int64_t rest = columns - i;
     held = larger(rest >= kW ? load(row + i) : loadPart(row + i, rest, lowest), held);
   }
-  return fold(held, [](Vector x, Vector y) { return larger(x, y); }) + 0.0f;
+  return fold(held, [](Vector x, Vector y) { return larger(x, y); });
 }
 
 // The fixed final tree of reduce.h.

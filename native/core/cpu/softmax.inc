@@ -36,7 +36,7 @@ void reduceRows(const ReduceTask& task) {
   }
   for (; row < task.rows; row++) {
     const float* a = task.a + row * task.columns;
-    task.out[row] = task.max ? largest(a, task.columns)
+    task.out[row] = task.max ? largest(a, task.columns) + 0.0f
                              : laneSum(task.columns, [=](int64_t at, int64_t count) {
                                  return loadSome(a + at, count);
                                });

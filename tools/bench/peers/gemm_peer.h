@@ -59,6 +59,12 @@ inline float* allocate(size_t count) {
   return static_cast<float*>(memory);
 }
 
+// Says in place of the ready line why the library cannot take part, and ends the process.
+[[noreturn]] inline void skip(const char* reason) {
+  printf("{\"skipped\":\"%s\"}\n", reason);
+  exit(0);
+}
+
 struct Verdict {
   double sum, error;
 };

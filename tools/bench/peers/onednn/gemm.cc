@@ -43,7 +43,10 @@ struct Primitive {
     b = memory(square, engine, m.bf16 ? static_cast<void*>(b16.data()) : m.b);
     c = memory(out, engine, m.c);
     const memory::desc any({m.n, m.n}, type, memory::format_tag::any);
-    const dnnl::matmul::primitive_desc primitive({rows, m.packed ? any : square, out}, engine);
+    const bool allow_empty = m.bf16;
+    const dnnl::matmul::primitive_desc primitive({rows, m.packed ? any : square, out}, engine,
+                                                 allow_empty);
+    if (!primitive) gemm_peer::skip("oneDNN multiplies bf16 only on a processor with AVX-512");
     implementation = primitive.impl_info_str();
     matmul = dnnl::matmul(primitive);
     if (!m.packed) return;

@@ -1,5 +1,6 @@
 /** The child's side of harness/line-child.ts, for contestants that run on Node. */
 import { createInterface } from 'node:readline';
+import { startStopwatch } from './stopwatch.js';
 
 /** A sample that counts, or the reason why it does not. */
 export type Judgement =
@@ -29,12 +30,9 @@ export async function serveSamples<T>(workload: Workload<T>): Promise<void> {
   for await (const line of createInterface({ input: process.stdin })) {
     if (line !== 'sample') throw new Error(`expected the line 'sample', got '${line}'`);
     workload.prepare?.();
-    const cpu = process.cpuUsage();
-    const start = performance.now();
+    const stopwatch = startStopwatch();
     const result = await workload.run();
-    const seconds = (performance.now() - start) / 1_000;
-    const { user, system } = process.cpuUsage(cpu);
-    print({ seconds, cpuSeconds: (user + system) / 1e6, ...workload.judge(result) });
+    print({ ...stopwatch(), ...workload.judge(result) });
   }
   await workload.stop();
 }

@@ -5,6 +5,8 @@
 import { child, supervisor } from '@ganglion/actors';
 import type { ActorSystem, Checks, ChildSpec } from '@ganglion/actors';
 import type { HostArena } from '@ganglion/memory/contract';
+import { startStopwatch } from '../../child/stopwatch.js';
+import type { Elapsed } from '../../child/stopwatch.js';
 import { processorCount } from '../../harness/machine.js';
 import { Answerer, Asker } from './ask-actors.js';
 import { BIG_ACTORS, BigActor, BigSink } from './big-actors.js';
@@ -23,10 +25,9 @@ import { RING_ACTORS, RingActor } from './threadring-actors.js';
 /** Actors of `skynet` alive at once. */
 const PEAK_MAX = 100_000;
 
-/** What one sample did, verified; `seconds` where only a part of it counts. */
-export interface Outcome {
+/** What one sample did, verified; its times where only a part of it counts. */
+export interface Outcome extends Partial<Elapsed> {
   readonly completed: number;
-  readonly seconds?: number;
   readonly figures?: Readonly<Record<string, number>>;
   /** @default the count */
   readonly check?: string;
@@ -164,15 +165,15 @@ async function startSpawn(system: ActorSystem, arena: HostArena): Promise<Sample
   return async (actors) => {
     const before = process.memoryUsage.rss();
     const allLive = finished(arena);
-    const start = performance.now();
+    const stopwatch = startStopwatch();
     spawner.tell.spawn({ actors: actors - 1 });
     const spawned = await allLive;
-    const seconds = (performance.now() - start) / 1_000;
+    const elapsed = stopwatch();
     bytes ??= (process.memoryUsage.rss() - before) / actors;
     const allStopped = finished(arena);
     spawner.tell.stopAll();
     const stopped = await allStopped;
-    return { completed: 1 + Math.min(spawned, stopped), seconds, figures: { bytes } };
+    return { completed: 1 + Math.min(spawned, stopped), ...elapsed, figures: { bytes } };
   };
 }
 
@@ -216,22 +217,22 @@ async function startSteal(system: ActorSystem, arena: HostArena): Promise<Sample
   }));
   const foreman = tree.ref('foreman', Foreman);
   let expected: number | undefined;
-  const run = async (actors: number, stay: 0 | 1): Promise<number> => {
+  const run = async (actors: number, stay: 0 | 1): Promise<Elapsed> => {
     const end = finished(arena);
-    const start = performance.now();
+    const stopwatch = startStopwatch();
     foreman.tell.start({ actors, stay });
     await end;
-    const seconds = (performance.now() - start) / 1_000;
+    const elapsed = stopwatch();
     const sum = await foreman.ask.total();
     expected ??= Array.from({ length: actors }, (_, i) => computed(i)).reduce((a, b) => a + b, 0);
     if (sum !== expected) throw new Error(`the sum is ${sum}, must be ${expected}`);
-    return seconds;
+    return elapsed;
   };
   return async (actors) => {
     const alone = await run(actors, 1);
-    const seconds = await run(actors, 0);
-    const figures = { efficiency: alone / seconds / workers };
-    return { completed: actors, seconds, figures, check: `sum ${expected}` };
+    const elapsed = await run(actors, 0);
+    const figures = { efficiency: alone.seconds / elapsed.seconds / workers };
+    return { completed: actors, ...elapsed, figures, check: `sum ${expected}` };
   };
 }
 

@@ -3,6 +3,7 @@
  * Arguments: folder, commands of a sample, commands in flight, milliseconds of warm-up at least.
  */
 import { serveSamples } from '../../child/serve-samples.js';
+import { startStopwatch } from '../../child/stopwatch.js';
 import { Client } from './client.js';
 import { Group } from './group.js';
 
@@ -33,15 +34,13 @@ let syncsBefore = await group.syncs();
 await serveSamples({
   note: `Node ${process.version}, 3 members, tcp transport`,
   run: async () => {
-    const startMs = performance.now();
-    const cpu = process.cpuUsage();
+    const stopwatch = startStopwatch();
     const committed = await run();
-    const seconds = (performance.now() - startMs) / 1_000;
-    const { user, system } = process.cpuUsage(cpu);
+    const elapsed = stopwatch();
     const after = await group.syncs();
     const syncs = after - syncsBefore;
     syncsBefore = after;
-    return { committed, seconds, cpuSeconds: (user + system) / 1e6, syncs };
+    return { committed, ...elapsed, syncs };
   },
   judge: ({ committed, syncs, ...times }) => {
     // One call makes durable what one member has, of what is in flight at most.

@@ -45,8 +45,8 @@ beforeEach(({ skip }) => skip(typeof found === 'string', String(found)));
 describe('NUMERICS-N6: each level in turn, named in the environment', { tags: 'long' }, () => {
   const hashes = new Set<string | undefined>();
 
-  // levels.test.ts has every combination, on one thread of JavaScript. Two workers of one lend.
-  const pairs = [[1, 1], [2, 1], [2, 2], [4, 3]] as const;
+  // levels.test.ts has the same on one thread of JavaScript. Two workers of one thread may lend.
+  const pairs = [1, 2, 4].flatMap((workers) => [1, 2, 3].map((n) => [workers, n] as const));
 
   it.each(pairs)('have one hash, workers %i, threads %i', async (...pair) => {
     const [workers, threads] = pair;

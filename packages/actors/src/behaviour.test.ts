@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { actor, isBehaviour } from './behaviour.js';
 import { f32, ref, reply, u32, value } from './kinds.js';
 import type { ActorRef } from './contract/ref.js';
+import type { ActorSystem } from './contract/system.js';
 
 const Counter = actor('file:///counter.js', 'Counter', {
   state: { count: u32, peer: ref() },
@@ -37,6 +38,19 @@ const Room = actor('file:///room.js', 'Room', {
       message.reply(self.state.name === message.value ? message.value : undefined),
   },
 });
+
+const Bell = actor('file:///bell.js', 'Bell', {
+  state: {}, messages: { ring: {} }, receive: { ring: () => undefined },
+});
+
+function neverSpawned(system: ActorSystem): void {
+  system.spawn(Counter, { count: 1 });
+  // @ts-expect-error misspelt field of the state
+  system.spawn(Counter, { cuont: 1 });
+  system.spawn(Bell, {}, { worker: 1 });
+  // @ts-expect-error a state without fields is given none: options come after it
+  system.spawn(Bell, { worker: 1 });
+}
 
 function neverCalled(counter: ActorRef<typeof Counter>, room: ActorRef<typeof Room>): unknown {
   counter.tell.increment({ by: 1 });
@@ -88,6 +102,7 @@ void actor('file:///a.js', 'A', {
 describe('actor', () => {
   test('describes messages, and nothing else is a behaviour', () => {
     expect(neverCalled).toBeTypeOf('function');
+    expect(neverSpawned).toBeTypeOf('function');
     expect(Counter.messages.increment).toEqual({ by: { kind: 'u32' } });
     expect(Room.messages.find).toEqual({
       kind: 'reply',

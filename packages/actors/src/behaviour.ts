@@ -20,7 +20,7 @@ export function actor<const F extends Fields, const M extends Messages>(
   module: string,
   name: string,
   definition: SharedDefinition<F, M>,
-): Behaviour<M, Partial<StateView<F>> | undefined>;
+): Behaviour<M, (keyof F extends never ? Record<string, never> : Partial<StateView<F>>) | undefined>;
 export function actor<S, A, const M extends Messages, V = unknown>(
   module: string,
   name: string,

@@ -10,6 +10,10 @@ import type {
 import type { Fields, Messages, StateView } from './contract/messages.js';
 import { ActorsError } from './errors.js';
 
+/** The empty type would take any object. */
+type FirstState<F extends Fields> =
+  keyof F extends never ? Record<string, never> : Partial<StateView<F>>;
+
 /**
  * Declares a behaviour. `module` is the `import.meta.url` of the module that exports the result
  * under `name`.
@@ -20,7 +24,7 @@ export function actor<const F extends Fields, const M extends Messages>(
   module: string,
   name: string,
   definition: SharedDefinition<F, M>,
-): Behaviour<M, (keyof F extends never ? Record<string, never> : Partial<StateView<F>>) | undefined>;
+): Behaviour<M, FirstState<F> | undefined>;
 export function actor<S, A, const M extends Messages, V = unknown>(
   module: string,
   name: string,

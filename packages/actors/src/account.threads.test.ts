@@ -13,14 +13,14 @@ const options = { timeout: LONG_MS };
 
 test('ACTORS-W4: with stealing, crashes and restarts the account is exact', options, async () => {
   const run = await runAccount({ seconds: 3, workers: 3, killMs: Infinity, seed: 1 });
-  expect([run.sent - run.handled - run.crashes, run.disorder, run.deaths]).toEqual([0, 0, 0]);
+  expect([run.sent - run.handled - run.returned, run.disorder, run.deaths]).toEqual([0, 0, 0]);
   expect(Math.min(run.crashes, run.moves)).toBeGreaterThan(0);
-  expect([run.restarts, run.returned]).toEqual([run.crashes, run.crashes]);
+  for (const count of [run.restarts, run.returned, run.deadLetters])
+    expect(count).toBe(run.crashes);
 });
 
-test('ACTORS-W1, -W4: when workers die, only what they had in hand is lost', options, async () => {
+test('ACTORS-O3, -W1, -W4: actors move, workers die, the account is exact', options, async () => {
   const run = await runAccount({ seconds: 10, workers: 3, killMs: 400, seed: 2 });
   expect(isExact(run) || JSON.stringify(run)).toBe(true);
   expect(Math.min(run.crashes, run.deaths, run.moves)).toBeGreaterThan(0);
-  expect(run.returned).toBeGreaterThanOrEqual(run.crashes);
 });

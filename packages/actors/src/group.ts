@@ -157,9 +157,8 @@ function resolveGatherOptions(options: GatherOptions): Required<GatherOptions> {
   const unknown = Object.keys(options).find((name) => !Object.hasOwn(gatherDefaults, name));
   if (unknown !== undefined)
     throw new ActorsError('ACTORS_OPTION_INVALID', `a gather has no option ${unknown}`);
-  const resolved = { ...gatherDefaults, ...options };
-  const { atOnce } = resolved;
-  if (Number.isInteger(atOnce) && atOnce >= 1 && atOnce <= MAX_PENDING_ASKS) return resolved;
+  const { atOnce = gatherDefaults.atOnce } = options;
+  if (Number.isInteger(atOnce) && atOnce >= 1 && atOnce <= MAX_PENDING_ASKS) return { atOnce };
   throw new ActorsError(
     'ACTORS_OPTION_INVALID',
     `atOnce is ${atOnce}; it must be an integer from 1 to ${MAX_PENDING_ASKS}`,

@@ -34,7 +34,7 @@ export class Activations {
   private readonly blocks: number;
   private readonly byActor = new Map<number, Activation>();
   private readonly inits = new Map<number, PromiseLike<void>>();
-  private readonly terminates = new Set<PromiseLike<void>>();
+  private readonly terminates = new Map<number, PromiseLike<void>>();
 
   constructor(thread: ActorThread) {
     this.words = thread.words;
@@ -66,7 +66,6 @@ export class Activations {
   ): void {
     this.keep(index, activation);
     const settle = (act: () => void): void => {
-      this.terminates.delete(settled);
       if (this.inits.get(index) === settled) this.inits.delete(index);
       if (this.byActor.get(index) !== activation) return;
       this.drop(index);
@@ -77,7 +76,7 @@ export class Activations {
       (made) => settle(() => fulfilled(made)),
       (error: unknown) => settle(() => rejected(error ?? new Error('rejected without an error'))),
     );
-    if (activation.kind === 'terminate') this.terminates.add(settled);
+    if (activation.kind === 'terminate') this.terminates.set(index, settled);
     if (activation.kind === 'init') this.inits.set(index, settled);
   }
 
@@ -89,6 +88,7 @@ export class Activations {
     if (this.byActor.get(index)?.kind !== 'handler') this.clear(index);
     this.byActor.delete(index);
     this.inits.delete(index);
+    this.terminates.delete(index);
   }
 
   clear(index: number): void {
@@ -114,6 +114,6 @@ export class Activations {
   /** Resolves when every init that runs now has settled, and then every terminate. */
   async ended(): Promise<void> {
     await Promise.all(this.inits.values());
-    await Promise.all(this.terminates);
+    await Promise.all(this.terminates.values());
   }
 }

@@ -7,6 +7,7 @@ import type { OwnedBuffer } from './contract/buffers.js';
 import { ActorsError } from './errors.js';
 import type { DropCounts } from './drop-counts.js';
 import type { DispatchedMessage, DispatchScope } from './generated/dispatch.js';
+import type { Replier } from './generated/replies.js';
 import {
   askMaker, fieldsChecker, fieldsOpener, fieldsRequester, fieldsTeller, referenceTeller, tellMaker,
 } from './generated/senders.js';
@@ -79,7 +80,7 @@ export interface ProgramScope extends SendScope, DispatchScope, ViewScope {
   readonly references: References;
   openValue(low: number, high: number, message: number, value: unknown): number;
   readonly ask: Asking;
-  reply(payloadWord: number, message: CompiledMessage, result: unknown): void;
+  replier(message: CompiledMessage): Replier;
 }
 
 const VALUE_LAYOUT: MessageLayout = Object.freeze({ fields: [], bytes: 0, buffer: undefined });
@@ -130,17 +131,10 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
     };
     messages.push(message);
     dispatched.push({
-      View: viewClass(
-        scope,
-        layout,
-        isReply(kind) ? replyMethod(scope) : '',
-        {
-          message,
-          reply: (at: number, sent: CompiledMessage, result: unknown) =>
-            scope.reply(at, sent, result),
-        },
-      ),
-      handler: behaviour.code.receive[name] as DispatchedMessage['handler'],
+      View: isReply(kind)
+        ? viewClass(scope, layout, replyMethod(scope), { reply: scope.replier(message) })
+        : viewClass(scope, layout),
+      handler: code.receive[name] as DispatchedMessage['handler'],
       isValue: isValue(request),
       isLent: isValue(request) && request.isLent === true,
       // Its view ends as one that can reply does (TURN-2): else it would take another's buffer.
@@ -241,9 +235,8 @@ export function stepwiseSenders(scope: SendScope, open: Opener): Senders {
 
 /** A late reply is ignored (TURN-2). */
 function replyMethod({ references }: ProgramScope): string {
-  const call = 'reply(this.at, message, result);';
   const guard = references.isChecked ? `if (this.at !== ${EXPIRED})` : '';
-  return `reply(result) { ${guard} ${call} }`;
+  return `reply(result) { ${guard} reply(this.at, result); }`;
 }
 
 function checkResult(owner: string, result: ResultKind): void {

@@ -15,6 +15,8 @@ import { ActorsError } from './errors.js';
 import type { DeadLetterCause } from './contract/inspection.js';
 import type { ActorsErrorCode } from './errors.js';
 import type { FieldKind, ResultKind } from './contract/messages.js';
+import { compileReplier } from './generated/replies.js';
+import type { Replier } from './generated/replies.js';
 import { ActorBlock, MessageSlot } from './layouts.js';
 import { INLINE_BYTES } from './limits.js';
 import { HOLDS_REFS } from './phases.js';
@@ -55,11 +57,17 @@ const FAILURES: readonly ActorsErrorCode[] = [
   'ACTORS_HEAP_EXHAUSTED',
 ];
 
+/** What is behind `reply` of a message that is asked. */
+export function replierOf(thread: ActorThread, message: CompiledMessage): Replier {
+  return compileReplier(thread, message.result as ResultKind, (payloadWord, result) =>
+    sendReply(thread, message, result, payloadWord - INLINE_WORD));
+}
+
 /**
  * Answers the request at word `at`, if it is an ask that has not been answered. Nothing is sent if
  * it throws.
  */
-export function sendReply(
+function sendReply(
   thread: ActorThread,
   message: CompiledMessage,
   result: unknown,
@@ -75,8 +83,7 @@ export function sendReply(
   const passed = passReply(thread, message, result);
   if (words[at + ASK_THREAD] === 0) return;
   words[at + ASK_THREAD] = 0;
-  const reserved = words[at + REPLY_SLOT];
-  if (thread.mail.posts.giveSlot(reserved) === 0) thread.mail.release(reserved);
+  thread.mail.release(words[at + REPLY_SLOT]);
   thread.asks.resolveWith(words[at + ASK_TICKET], passed);
 }
 

@@ -15,6 +15,7 @@ import { ThreadBuffers } from './buffers.js';
 import { DeadLetters } from './dead-letters.js';
 import { DropCounts } from './drop-counts.js';
 import { ActorsError, textOf } from './errors.js';
+import type { Replier } from './generated/replies.js';
 import type { TargetObject } from './generated/senders.js';
 import type { Spawner } from './generated/spawners.js';
 import type { ActorId } from './contract/ref.js';
@@ -42,7 +43,7 @@ import type { ThreadParts } from './thread-parts.js';
 import { ActorTimers } from './timers.js';
 import { notImported, UnknownBehaviours } from './unknown-behaviours.js';
 import { handleLetter } from './returned-letters.js';
-import { endUnanswered, readReply, refuseRequest, sendReply } from './reply.js';
+import { endUnanswered, readReply, refuseRequest, replierOf } from './reply.js';
 import { valueCodec } from './value-codec.js';
 import { dropPayload, readValue, unsendable, writeValue } from './value-message.js';
 import { WaitingTells } from './waiting-tells.js';
@@ -273,8 +274,8 @@ export class ActorThread implements ProgramScope, RefHome {
     this.send(low, slot);
   }
 
-  reply(payloadWord: number, message: CompiledMessage, result: unknown): void {
-    sendReply(this, message, result, payloadWord - INLINE_WORD);
+  replier(message: CompiledMessage): Replier {
+    return replierOf(this, message);
   }
 
   endUnanswered(slot: number): void {

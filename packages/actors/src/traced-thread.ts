@@ -6,6 +6,7 @@ import { actorId } from './actor-id.js';
 import type { AnyBehaviour, ExitReason } from './contract/behaviour.js';
 import type { SystemEvent } from './contract/system.js';
 import type { ActorTracer, TracedActor, TracedMessage } from './contract/tracing.js';
+import type { Replier } from './generated/replies.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import { SERIES } from './phases.js';
 import { stepwiseSenders, targetsOf } from './program.js';
@@ -45,12 +46,15 @@ export class TracedThread extends ActorThread {
     if (message !== undefined) this.trace.sent(message);
   }
 
-  override reply(payloadWord: number, message: CompiledMessage, result: unknown): void {
-    const at = payloadWord - INLINE_WORD;
-    const isWanted = this.trace.isOn && this.words[at + header.askThread] !== 0;
-    const request = isWanted ? this.#messageAt(at, this.words[at + header.toLow]) : undefined;
-    super.reply(payloadWord, message, result);
-    if (request !== undefined) this.trace.replied(request);
+  override replier(message: CompiledMessage): Replier {
+    const reply = super.replier(message);
+    return (payloadWord, result) => {
+      const at = payloadWord - INLINE_WORD;
+      const isWanted = this.trace.isOn && this.words[at + header.askThread] !== 0;
+      const request = isWanted ? this.#messageAt(at, this.words[at + header.toLow]) : undefined;
+      reply(payloadWord, result);
+      if (request !== undefined) this.trace.replied(request);
+    };
   }
 
   override spawn(behaviour: AnyBehaviour, args: unknown, placement: Placement): ActorRefObject {

@@ -34,6 +34,7 @@ const ISOLATED = [
   'packages/gpu/src/{cpu,device,collectives,dawn}/*.test.ts',
   'packages/gpu/src/{views-in-place,lowering/attention}.test.ts',
   'packages/actors/src/devices/*.test.ts',
+  'packages/actors/src/continuations.test.ts',
   'packages/memory/src/word-atomics.test.ts',
   // Several times slower in a process that others have used.
   'packages/memory/src/slot-pool.test.ts',

@@ -2,6 +2,7 @@
 import type { Asking } from './asking.js';
 import { fieldOf } from './buffers.js';
 import type { ThreadBuffers } from './buffers.js';
+import { keepingSender } from './continuations.js';
 import type { AnyBehaviour, BehaviourCode } from './contract/behaviour.js';
 import type { OwnedBuffer } from './contract/buffers.js';
 import { ActorsError } from './errors.js';
@@ -110,6 +111,7 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
       `behaviour ${behaviour.name} has ${entries.length} messages, at most ${MESSAGES_MAX}`,
     );
   }
+  const code = keepingSender(behaviour.code, scope.mail.stamp);
   const messages: CompiledMessage[] = [];
   const dispatched: DispatchedMessage[] = [];
   for (const [index, [name, kind]] of entries.entries()) {
@@ -118,7 +120,7 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
     const layout = isValue(request) ? VALUE_LAYOUT : layoutMessage(owner, request);
     if (isReply(kind)) checkResult(owner, kind.result);
     const senders = isValue(request)
-      ? valueSenders(scope, { index, isAsked: isReply(kind) }, !isMovable(behaviour.code))
+      ? valueSenders(scope, { index, isAsked: isReply(kind) }, !isMovable(code))
       : fieldsSenders(scope, { layout, index, owner, isAsked: isReply(kind) });
     const bare = !isValue(request) && Object.keys(request).length === 0;
     const message: CompiledMessage = {
@@ -143,12 +145,12 @@ export function compileProgram(behaviour: AnyBehaviour, scope: ProgramScope): Pr
       stride: isValue(request) ? REFERENCE_WORDS : strideOf(layout),
     });
   }
-  const { state } = behaviour.code;
+  const { state } = code;
   const stateLayout =
     state && layoutFields(`state of ${behaviour.name}`, state, ACTOR_HEAP_SIZE_MAX);
   return {
     behaviour,
-    code: behaviour.code,
+    code,
     messages,
     dispatched,
     stateLayout,

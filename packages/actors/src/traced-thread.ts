@@ -3,6 +3,7 @@
  * senders go through `send`, step by step, instead of the generated short cut.
  */
 import { actorId } from './actor-id.js';
+import { keepingSender } from './continuations.js';
 import type { AnyBehaviour, ExitReason } from './contract/behaviour.js';
 import type { SystemEvent } from './contract/system.js';
 import type { ActorTracer, TracedActor, TracedMessage } from './contract/tracing.js';
@@ -70,7 +71,7 @@ export class TracedThread extends ActorThread {
   }
 
   protected override compile(behaviour: AnyBehaviour): Program {
-    const { code } = behaviour;
+    const code = keepingSender(behaviour.code, this.mail.stamp);
     const receive = Object.fromEntries(
       Object.entries(code.receive).map(([name, handler]) => [name, this.#traced(handler)]),
     );

@@ -151,8 +151,15 @@ export class Starts {
   }
 
   #init(index: number, block: number, program: Program, given: unknown): void {
-    const init = (self: ActorSelf): unknown =>
-      asTurn(this.#thread, index, () => program.code.init?.(self, given));
+    const { stamp } = this.#thread.mail;
+    const init = (self: ActorSelf): unknown => {
+      stamp.setFrom(self.low, self.high);
+      try {
+        return asTurn(this.#thread, index, () => program.code.init?.(self, given));
+      } finally {
+        stamp.setFrom(0, 0);
+      }
+    };
     this.#become(index, init, 'startFailed', () => this.#started(index, block));
   }
 

@@ -1,0 +1,76 @@
+/**
+ * The sender of what is told after an `await`. That runs in no turn, so the stamp would name nobody
+ * and a dead letter had no way back.
+ *
+ * CONTINUATION-1: until an `async` handler or init of a behaviour with `returned` has settled, the
+ *   reactions of the promises that it has made, and of theirs, run with its actor as the sender.
+ * CONTINUATION-2: V8's promise hooks slow down every promise of the isolate. They are set only
+ *   while such a function is under way, and so this file's state is the isolate's.
+ */
+import { isAsyncFunction, isGeneratorFunction } from 'node:util/types';
+import { promiseHooks } from 'node:v8';
+import type { BehaviourCode } from './contract/behaviour.js';
+import type { IdWords } from './spawn.js';
+import type { Stamp } from './stamp.js';
+
+type Code = (self: unknown, given: unknown) => unknown;
+
+interface Sender extends IdWords {
+  readonly stamp: Stamp;
+  isSettled: boolean;
+}
+
+const SENDER = Symbol('sender');
+type Marked = Promise<unknown> & { [SENDER]?: Sender };
+
+let present: Sender | undefined;
+let underWay = 0;
+let removeHooks: Function;
+
+const HOOKS = {
+  init(promise: Marked): void {
+    if (present !== undefined) promise[SENDER] = present;
+  },
+  before({ [SENDER]: sender }: Marked): void {
+    if (sender === undefined || sender.isSettled) return;
+    present = sender;
+    sender.stamp.setFrom(sender.low, sender.high);
+  },
+  after(): void {
+    present?.stamp.setFrom(0, 0);
+    present = undefined;
+  },
+};
+
+/** The code of a behaviour as the thread with this stamp runs it (CONTINUATION-1). */
+export function keepingSender(code: BehaviourCode, stamp: Stamp): BehaviourCode {
+  if (code.returned === undefined) return code;
+  const receive = Object.entries(code.receive).map(([name, run]) => [name, kept(run, stamp)]);
+  const init = code.init && kept(code.init, stamp);
+  return { ...code, init, receive: Object.fromEntries(receive) };
+}
+
+function kept(run: Code, stamp: Stamp): Code {
+  if (!isAsyncFunction(run)) return run;
+  if (!isGeneratorFunction(run as unknown))
+    return (self, given) => follow(stamp, () => run(self, given) as Promise<unknown>);
+  return (self, given) => {
+    const steps = run(self, given) as AsyncGenerator<unknown, void>;
+    return { next: () => follow(stamp, () => steps.next()), return: () => steps.return() };
+  };
+}
+
+/** Within a turn of the sender. @param begin throws nothing */
+function follow(stamp: Stamp, begin: () => Promise<unknown>): Promise<unknown> {
+  if (underWay++ === 0) removeHooks = promiseHooks.createHook(HOOKS);
+  const sender = { stamp, low: stamp.fromLow, high: stamp.fromHigh, isSettled: false };
+  present = sender;
+  const promise = begin();
+  present = undefined;
+  const settle = (): void => {
+    sender.isSettled = true;
+    if (--underWay === 0) removeHooks();
+  };
+  promise.then(settle, settle);
+  return promise;
+}

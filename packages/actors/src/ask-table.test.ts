@@ -11,7 +11,7 @@ interface Asked {
 
 type Table = AskTable<string>;
 
-function enter(table: Table, timeoutMs: number): Asked {
+function enterFresh(table: Table, timeoutMs: number): Asked {
   const outcome: unknown[] = [];
   const ticket = table.enter(
     1,
@@ -21,6 +21,12 @@ function enter(table: Table, timeoutMs: number): Asked {
     (error) => outcome.push(error.code),
   );
   return { ticket, outcome };
+}
+
+function enter(table: Table, timeoutMs: number): Asked {
+  const asked = enterFresh(table, timeoutMs);
+  table.setDeadlines();
+  return asked;
 }
 
 function tableOf(capacity = 8): { time: VirtualTime; table: Table } {
@@ -84,6 +90,19 @@ describe('AskTable', () => {
     expect([outcome, table.pending]).toEqual([['ACTORS_ASK_TIMEOUT'], 0]);
   });
 
+  test('ASK-7: each ask that is left has its whole time from when deadlines are set', () => {
+    const { time, table } = tableOf();
+    const asks = [30, 10, 20, 10].map((timeoutMs) => enterFresh(table, timeoutMs));
+    table.resolveWith(asks[1].ticket, 1);
+    time.advance(100);
+    table.setDeadlines();
+    const settledAfter = (ms: number): string => {
+      time.advance(ms);
+      return asks.map(({ outcome }) => outcome.length).join('');
+    };
+    expect([9, 1, 10, 10].map(settledAfter)).toEqual(['0100', '0101', '0111', '1111']);
+  });
+
   test('ASK-2: a late reply meets no other ask', () => {
     const { table } = tableOf(10);
     const first = enter(table, 100);
@@ -129,7 +148,7 @@ describe('AskTable', () => {
   test('failAll settles everything and refuses more', () => {
     const { time, table } = tableOf();
     const { outcome } = enter(table, 100);
-    const newest = enter(table, 100);
+    const newest = enterFresh(table, 100);
     table.failAll(() => new ActorsError('ACTORS_SYSTEM_STOPPED', 'stopped'));
     expect(outcome).toEqual(['ACTORS_SYSTEM_STOPPED']);
     expect(newest.outcome).toEqual(['ACTORS_SYSTEM_STOPPED']);

@@ -11,7 +11,9 @@
  * ASK-4: at most half of the places are in use; an ask that finds its place taken goes to the next
  *   number.
  * ASK-6: the newest ask has its place and its line only when another follows, or the deadlines are
- *   looked at. Asks that wait for each other need neither.
+ *   set. Asks that wait for each other need neither.
+ * ASK-7: the time of an ask runs from the next `setDeadlines`, by the clock of then. A time from
+ *   before the ask, which may be a long handler old, would end it early.
  */
 import type { Clock, Timer, Timers } from '@ganglion/runtime/contract';
 import { ActorsError } from './errors.js';
@@ -32,8 +34,8 @@ export interface Questions<Q> {
 
 interface Line<Q> {
   readonly timeoutMs: number;
-  first: Ask<Q> | undefined;
-  last: Ask<Q> | undefined;
+  first: Placed<Q> | undefined;
+  last: Placed<Q> | undefined;
 }
 
 interface Ask<Q> {
@@ -41,12 +43,16 @@ interface Ask<Q> {
   readonly low: number;
   readonly question: Q;
   readonly timeoutMs: number;
-  readonly deadlineMs: number;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: ActorsError) => void;
-  line: Line<Q> | undefined;
-  previous: Ask<Q> | undefined;
-  next: Ask<Q> | undefined;
+}
+
+interface Placed<Q> {
+  readonly ask: Ask<Q>;
+  deadlineMs: number;
+  line: Line<Q>;
+  previous: Placed<Q> | undefined;
+  next: Placed<Q> | undefined;
 }
 
 /** How a table is made. */
@@ -62,8 +68,6 @@ export const ASK_TIMEOUT_MAX_MS: number = 24 * 3_600_000;
 
 /** The pending asks of a thread. */
 export class AskTable<Q> {
-  /** Of the ask that was entered last. */
-  lastDeadlineMs = 0;
   private readonly clock: Pick<Clock, 'monotonicMs'>;
   private readonly timers: Timers;
   private readonly questions: Questions<Q>;
@@ -73,7 +77,8 @@ export class AskTable<Q> {
   private waiting = 0;
   private number: number;
   private readonly lines = new Map<number, Line<Q>>();
-  private line: Line<Q> = { timeoutMs: 0, first: undefined, last: undefined };
+  /** Those without a deadline so far. */
+  private readonly fresh: Line<Q> = { timeoutMs: 0, first: undefined, last: undefined };
   private timer: Timer | undefined = undefined;
   private timerDueMs = Infinity;
   private stopped: (() => ActorsError) | undefined;
@@ -96,7 +101,7 @@ export class AskTable<Q> {
   }
 
   /**
-   * Enters an ask of an actor, named by the low word of its id, and returns its ticket.
+   * Enters an ask of an actor, named by the low word of its id, and returns its ticket (ASK-7).
    * @throws ActorsError ACTORS_ASK_LIMIT, ACTORS_OPTION_INVALID for a wrong time-out
    */
   enter(
@@ -111,15 +116,26 @@ export class AskTable<Q> {
     this.number = (this.number + 1) | 0;
     if (this.waiting > 0) this.makeRoom();
     const ticket = this.number;
-    const deadlineMs = this.clock.monotonicMs() + timeoutMs;
-    this.newest = {
-      ticket, low, question, timeoutMs, deadlineMs, resolve, reject,
-      line: undefined, previous: undefined, next: undefined,
-    };
+    this.newest = { ticket, low, question, timeoutMs, resolve, reject };
     this.waiting += 1;
-    this.lastDeadlineMs = deadlineMs;
-    if (deadlineMs < this.timerDueMs) this.arm(deadlineMs - timeoutMs);
     return ticket;
+  }
+
+  /** Lets the time run of the asks that were entered since. Before the thread's timers may. */
+  setDeadlines(): void {
+    this.placeNewest();
+    const { fresh } = this;
+    if (fresh.first === undefined) return;
+    const nowMs = this.clock.monotonicMs();
+    let earliestMs = Infinity;
+    while (fresh.first !== undefined) {
+      const placed = fresh.first;
+      unlink(placed);
+      placed.deadlineMs = nowMs + placed.ask.timeoutMs;
+      append(placed, this.lineOf(placed.ask.timeoutMs));
+      earliestMs = Math.min(earliestMs, placed.deadlineMs);
+    }
+    if (earliestMs < this.timerDueMs) this.arm(nowMs);
   }
 
   /** Removes an ask that will not be settled, because its message was never sent. */
@@ -129,7 +145,7 @@ export class AskTable<Q> {
 
   /** What the question makes of a reply; undefined for a late or repeated one. May throw. */
   decode(ticket: number, slot: number): unknown {
-    const ask = this.find(ticket);
+    const ask = this.newest?.ticket === ticket ? this.newest : this.find(ticket)?.ask;
     return ask && this.questions.decode(ask.question, slot);
   }
 
@@ -148,7 +164,8 @@ export class AskTable<Q> {
     this.stopped = error;
     this.timer?.cancel();
     this.placeNewest();
-    for (const ask of this.places) if (ask !== undefined) this.reject(ask.ticket, error);
+    for (const placed of this.places)
+      if (placed !== undefined) this.reject(placed.ask.ticket, error);
   }
 
   /** Goes on to a number whose place is free (ASK-4). */
@@ -167,41 +184,43 @@ export class AskTable<Q> {
   private grow(): void {
     const before = this.places;
     this.places = newPlaces(before.length * 2);
-    for (const ask of before) if (ask !== undefined) this.places[this.at(ask.ticket)] = ask;
+    for (const placed of before)
+      if (placed !== undefined) this.places[this.at(placed.ask.ticket)] = placed;
   }
 
   private at(ticket: number): number {
     return ticket & (this.places.length - 1);
   }
 
-  private find(ticket: number): Ask<Q> | undefined {
-    const { newest } = this;
-    if (newest !== undefined && newest.ticket === ticket) return newest;
-    const ask = this.places[this.at(ticket)];
-    return ask !== undefined && ask.ticket === ticket ? ask : undefined;
+  private find(ticket: number): Placed<Q> | undefined {
+    const placed = this.places[this.at(ticket)];
+    return placed?.ask.ticket === ticket ? placed : undefined;
   }
 
   private take(ticket: number): Ask<Q> | undefined {
-    const ask = this.find(ticket);
-    if (ask === undefined) return undefined;
-    if (ask.line === undefined) this.newest = undefined;
-    else this.unlink(ask, ask.line);
+    const { newest } = this;
+    if (newest === undefined || newest.ticket !== ticket) return this.takePlaced(ticket);
+    this.newest = undefined;
     this.waiting -= 1;
-    return ask;
+    return newest;
+  }
+
+  private takePlaced(ticket: number): Ask<Q> | undefined {
+    const placed = this.find(ticket);
+    if (placed === undefined) return undefined;
+    unlink(placed);
+    this.places[this.at(ticket)] = undefined;
+    this.waiting -= 1;
+    return placed.ask;
   }
 
   private placeNewest(): void {
-    const ask = this.newest;
+    const { newest: ask, fresh: line } = this;
     if (ask === undefined) return;
     this.newest = undefined;
-    this.places[this.at(ask.ticket)] = ask;
-    if (this.line.timeoutMs !== ask.timeoutMs) this.line = this.lineOf(ask.timeoutMs);
-    const line = this.line;
-    ask.line = line;
-    ask.previous = line.last;
-    if (line.last === undefined) line.first = ask;
-    else line.last.next = ask;
-    line.last = ask;
+    const placed = { ask, deadlineMs: Infinity, line, previous: undefined, next: undefined };
+    this.places[this.at(ask.ticket)] = placed;
+    append(placed, line);
   }
 
   private lineOf(timeoutMs: number): Line<Q> {
@@ -215,19 +234,7 @@ export class AskTable<Q> {
     return line;
   }
 
-  private unlink(ask: Ask<Q>, line: Line<Q>): void {
-    const { previous, next } = ask;
-    if (previous === undefined) line.first = next;
-    else previous.next = next;
-    if (next === undefined) line.last = previous;
-    else next.previous = previous;
-    // Or one that has grown old would keep all later ones from the collector of new objects.
-    ask.next = undefined;
-    this.places[this.at(ask.ticket)] = undefined;
-  }
-
   private arm(nowMs: number): void {
-    this.placeNewest();
     this.timer?.cancel();
     this.timer = undefined;
     this.timerDueMs = Infinity;
@@ -241,10 +248,9 @@ export class AskTable<Q> {
 
   private expire(): void {
     const nowMs = this.clock.monotonicMs();
-    this.placeNewest();
     for (const [timeoutMs, line] of this.lines) {
       while (line.first !== undefined && line.first.deadlineMs <= nowMs) {
-        this.reject(line.first.ticket, (subject) =>
+        this.reject(line.first.ask.ticket, (subject) =>
           new ActorsError('ACTORS_ASK_TIMEOUT', `${subject} did not reply within ${timeoutMs} ms`));
       }
     }
@@ -252,7 +258,25 @@ export class AskTable<Q> {
   }
 }
 
-function newPlaces<Q>(count: number): (Ask<Q> | undefined)[] {
+function append<Q>(placed: Placed<Q>, line: Line<Q>): void {
+  placed.line = line;
+  placed.previous = line.last;
+  if (line.last === undefined) line.first = placed;
+  else line.last.next = placed;
+  line.last = placed;
+}
+
+function unlink<Q>(placed: Placed<Q>): void {
+  const { line, previous, next } = placed;
+  if (previous === undefined) line.first = next;
+  else previous.next = next;
+  if (next === undefined) line.last = previous;
+  else next.previous = previous;
+  // Or one that has grown old would keep all later ones from the collector of new objects.
+  placed.next = undefined;
+}
+
+function newPlaces<Q>(count: number): (Placed<Q> | undefined)[] {
   return Array.from({ length: count }, () => undefined);
 }
 

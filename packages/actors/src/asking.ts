@@ -7,6 +7,7 @@ import type { ActorThread } from './thread.js';
 
 const SLOT_WORDS = MessageSlot.size / 4;
 const OWNER = ActorBlock.word.owner;
+const BEHAVIOUR = ActorBlock.plain.behaviour;
 const ASK_THREAD = MessageSlot.plain.askThread;
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 
@@ -43,20 +44,39 @@ export function createAsking(thread: ActorThread): Asking {
     let replySlot = 0;
     try {
       const timeoutMs = (options as AskOptions | undefined)?.timeoutMs ?? askTimeoutMs;
-      // By the time before a long turn, an ask for another node would have none left (ASKED-3).
-      if (words[thread.blockOf(low) + OWNER] === CONTROL_THREAD && thread.coarseMs !== 0)
-        thread.coarseMs = clock.monotonicMs();
       ticket = asks.enter(low, message, timeoutMs, resolve, reject);
       words[lastTicket] = ticket;
       replySlot = mail.posts.takeSlot() || mail.reserve(low);
       words[mail.slotBase + replySlot * SLOT_WORDS + ASK_THREAD] = 0;
-      doubles[deadlineAt(mail.slotBase, replySlot)] = asks.lastDeadlineMs;
+      const { coarseMs } = thread;
+      const deadline = deadlineAt(mail.slotBase, replySlot);
+      // By the time before a long turn, an ask for another node would have none left (ASKED-3).
+      if (coarseMs === 0 || words[thread.blockOf(low) + OWNER] === CONTROL_THREAD) {
+        asks.setDeadlines();
+        doubles[deadline] = clock.monotonicMs() + timeoutMs;
+      } else doubles[deadline] = coarseMs + timeoutMs;
       message.request(low, high, payload, ticket, replySlot);
     } catch (error) {
       if (ticket !== undefined) asks.withdraw(ticket);
       if (replySlot !== 0) mail.release(replySlot);
       reject(error);
     }
-    return promise;
+    return mail.stamp.fromLow === 0 ? promise : pinning(thread, promise);
   };
+}
+
+/** Keeps the asker here until the reactions to its ask have run: they may use its state. */
+function pinning(thread: ActorThread, asked: Promise<unknown>): Promise<unknown> {
+  const { askers, programs, words, mail: { stamp: { fromLow } } } = thread;
+  if (programs[words[thread.blockOf(fromLow) + BEHAVIOUR]]?.code.snapshot === undefined)
+    return asked;
+  const count = (more: number): void => {
+    const pending = (askers.get(fromLow) ?? 0) + more;
+    if (pending === 0) askers.delete(fromLow);
+    else askers.set(fromLow, pending);
+  };
+  // A tick comes when no reaction is left.
+  const unpin = (): void => process.nextTick(count, -1);
+  count(1);
+  return asked.finally(unpin);
 }

@@ -105,6 +105,7 @@ export class Names implements NameRegistry {
     let wait: Wait | undefined;
     const waited = new Promise<unknown>((resolve, reject) => {
       wait = { key, behaviour, ticket: this.#asks.enter(0, name, timeoutMs, resolve, reject) };
+      this.#asks.setDeadlines();
       this.#waits.add(wait);
       Atomics.add(this.#words, this.#table.waits, 1);
     });

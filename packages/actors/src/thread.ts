@@ -74,6 +74,8 @@ export class ActorThread implements ProgramScope, RefHome {
   readonly letters: DeadLetters;
   readonly asks: AskTable<CompiledMessage>;
   readonly ask: Asking;
+  /** Pending asks of actors that have snapshots, by the low word of their ids (ACTORS-O8). */
+  readonly askers = new Map<number, number>();
   readonly directory: BehaviourDirectory;
   readonly names: Names;
   readonly actorTimers: ActorTimers;
@@ -84,7 +86,7 @@ export class ActorThread implements ProgramScope, RefHome {
   readonly references: References;
   readonly buffers: ThreadBuffers = new ThreadBuffers(this);
   readonly scratch = createThreadScratch();
-  /** The time of the worker's last look at the clock; 0 = look. */
+  /** The time of the worker's last look at the clock; 0 outside of its passes. */
   coarseMs = 0;
   readonly askTimeoutMs: number;
   readonly codec: Codec;
@@ -126,7 +128,7 @@ export class ActorThread implements ProgramScope, RefHome {
     this.letters = new DeadLetters(this.words, memory, index, clock);
     const lastTicket = this.words[this.mail.threadBlock + LAST_TICKET];
     this.asks = new AskTable<CompiledMessage>(
-      { monotonicMs: () => (this.coarseMs === 0 ? clock.monotonicMs() : this.coarseMs) },
+      clock,
       timers,
       {
         subject: ({ name }, low) => `${this.describe(low)}, asked for ${name},`,
@@ -165,9 +167,7 @@ export class ActorThread implements ProgramScope, RefHome {
     return index;
   }
 
-  /**
-   * Imports the module of a behaviour. @throws ActorsError ACTORS_BEHAVIOUR_UNKNOWN with the cause
-   */
+  /** Imports a behaviour's module. @throws ActorsError ACTORS_BEHAVIOUR_UNKNOWN with the cause */
   async importProgram(index: number): Promise<Program> {
     const known = this.programs[index];
     if (known !== undefined) return known;

@@ -20,6 +20,7 @@ import { HandlerCalls } from '../tree/calls.js';
 import { lookAfter } from './look-after.js';
 import { WorkerLoop } from './loop.js';
 import { Scheduler } from './scheduler.js';
+import { createSpinGate } from './spin.js';
 import { Succession } from './succession.js';
 
 markWorkerThread();
@@ -74,11 +75,11 @@ thread.letters.onLetter = (slot, cause, untold) =>
   post({ kind: 'event', event: letterEvent(thread, slot, { worker, cause, untold }) });
 // In a cluster the control thread carries mail for other nodes, and the main thread may be awake.
 const others = outside.cluster === undefined ? 0 : 2;
-const mayIdleSpin = data.sizes.workers + others <= nodeThreads().cpuCount;
+const mayIdleSpin = createSpinGate(thread, nodeThreads().cpuCount - others);
 const mayPoll = outside.cluster !== undefined && data.sizes.workers <= nodeThreads().cpuCount;
 const yieldCpu = mayPoll ? nodeCpuYield() : undefined;
 const poller = yieldCpu && new Poller(clock, yieldCpu);
-const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin: () => mayIdleSpin, poller });
+const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin, poller });
 const pause = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 const { death } = data;
 const begun =

@@ -1,11 +1,15 @@
+import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import { ref, reply, u32 } from '../kinds.js';
+import { ThreadBlock } from '../layouts.js';
 import { steppedSystem } from '../testing/index.js';
+import type { ActorThread } from '../thread.js';
 import { WorkerLoop } from './loop.js';
 
 const ASKS = 20;
 let onSum: (sum: number) => void;
+let compute: () => void;
 
 const One = actor(import.meta.url, 'One', {
   state: {},
@@ -29,6 +33,21 @@ const Nested = actor(import.meta.url, 'Nested', {
   },
 });
 
+const Late = actor(import.meta.url, 'Late', {
+  state: {},
+  messages: { ask: { one: ref<typeof One>() } },
+  receive: {
+    ask: async (_, { one }) => {
+      compute();
+      await one.ask.get({ timeoutMs: 100 });
+    },
+  },
+});
+
+async function untilAsleep({ words, mail }: ActorThread): Promise<void> {
+  await expect.poll(() => words[mail.threadBlock + ThreadBlock.word.sleeping]).toBe(1);
+}
+
 test('ACTORS-T2: a worker does not spin while a reply is on its way through awaits', async () => {
   const stepped = steppedSystem({ behaviours: [One, Nested] });
   const nested = stepped.spawn(0, Nested);
@@ -49,4 +68,47 @@ test('ACTORS-T2: a worker does not spin while a reply is on its way through awai
   loop.stop();
   await running;
   expect(outcome).toEqual({ sum: ASKS, spins: 0 });
+});
+
+test('ASK-7: an ask after a long stretch has all its time, and no more', async () => {
+  const stepped = steppedSystem({ behaviours: [One, Late] });
+  const late = stepped.spawn(0, Late);
+  await stepped.settle();
+  // A coarse time of 0 is none.
+  stepped.time.advance(1);
+  // Worker 1 never runs.
+  late.tell.ask({ one: stepped.spawn(1, One) });
+  compute = () => stepped.time.advance(150);
+  const [{ thread, scheduler }] = stepped.workers;
+  const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin: () => false });
+  const running = loop.run();
+  await untilAsleep(thread);
+  const pending = [99, 1].map((ms) => {
+    stepped.time.advance(ms);
+    return thread.asks.pending;
+  });
+  loop.stop();
+  await running;
+  expect(pending).toEqual([1, 0]);
+});
+
+test('LOOP-1: a worker spins 50 µs while work comes soon, 20 after a long rest', async () => {
+  const time = virtualTime();
+  let nowUs = 0;
+  const clock = { ...time.clock, monotonicMs: () => ++nowUs / 1_000 };
+  const stepped = steppedSystem({ behaviours: [], machine: { clock, timers: time.timers } });
+  const [{ thread, scheduler }] = stepped.workers;
+  const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin: () => true });
+  const running = loop.run();
+  await untilAsleep(thread);
+  const spinsUs: number[] = [];
+  for (const restUs of [5_000, 100, 2_000]) {
+    const wokenUs = (nowUs += restUs);
+    stepped.main.mail.notices.wake(thread.index);
+    await untilAsleep(thread);
+    spinsUs.push(10 * Math.floor((nowUs - wokenUs) / 10));
+  }
+  loop.stop();
+  await running;
+  expect(spinsUs).toEqual([20, 50, 20]);
 });

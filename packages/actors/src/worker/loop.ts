@@ -2,6 +2,8 @@
  * The loop of a scheduler worker (ACTORS-T2): steps, lets promises run, yields to libuv at least
  * every millisecond or 10,000 messages, spins for a short while when there is nothing to do, and
  * sleeps.
+ *
+ * LOOP-1: it spins long while work comes soon, short after a rest that no spin would have saved.
  */
 import { setImmediate } from 'node:timers';
 import { ThreadBlock } from '../layouts.js';
@@ -14,7 +16,9 @@ import type { Scheduler } from './scheduler.js';
 const STEP_MESSAGES = 512;
 const YIELD_MESSAGES = 10_000;
 const YIELD_MS = 1;
-const SPIN_MS = 0.05;
+const SPIN_MS = { short: 0.02, long: 0.05 } as const;
+/** Two workers that wake each other for every answer rest for less. */
+const SOON_MS = 1;
 /** Looks for work between two looks at the clock: about a microsecond. */
 const LOOKS = 512;
 const { runnable: RUNNABLE, turnSequence: SEQUENCE } = ThreadBlock.word;
@@ -38,6 +42,7 @@ export class WorkerLoop {
   private running = true;
   /** Messages since libuv had its turn. */
   private sinceYield = 0;
+  private spinMs: number = SPIN_MS.long;
 
   constructor(thread: ActorThread, scheduler: Scheduler, spin: SpinPolicy) {
     this.thread = thread;
@@ -64,6 +69,7 @@ export class WorkerLoop {
         this.yielded();
       }
     }
+    clock.leave();
   }
 
   /** Ends the loop after its present step. */
@@ -123,9 +129,11 @@ export class WorkerLoop {
     const nowMs = clock.look();
     stealing.ask(nowMs);
     if (clock.isDue || !this.spin.mayIdleSpin()) return false;
-    const untilMs = nowMs + SPIN_MS;
+    const untilMs = nowMs + this.spinMs;
     do {
-      if (this.sleeper.glance(LOOKS)) return true;
+      if (!this.sleeper.glance(LOOKS)) continue;
+      this.spinMs = SPIN_MS.long;
+      return true;
     } while (this.thread.clock.monotonicMs() < untilMs);
     return false;
   }
@@ -148,7 +156,7 @@ export class WorkerLoop {
       }
     }
     await this.rest();
-    clock.look();
+    this.spinMs = clock.look() - nowMs < SOON_MS ? SPIN_MS.long : SPIN_MS.short;
     this.yielded();
   }
 

@@ -10,7 +10,8 @@ function paced(passMs: number) {
     return (nowMs += seen.passMs);
   };
   const stamp = { setTime: (us: number) => { seen.stampedUs = us; } };
-  const thread = { clock: { monotonicMs }, mail: { stamp }, coarseMs: 0 };
+  const asks = { setDeadlines: () => undefined };
+  const thread = { clock: { monotonicMs }, mail: { stamp }, asks, coarseMs: 0 };
   return { seen, thread, clock: new PacedClock(thread) };
 }
 

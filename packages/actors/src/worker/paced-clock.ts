@@ -19,6 +19,7 @@ const MICROSECONDS = 1_000;
 export interface PacedThread {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly mail: { readonly stamp: Pick<Stamp, 'setTime'> };
+  readonly asks: { setDeadlines(): void };
   coarseMs: number;
 }
 
@@ -77,5 +78,6 @@ export class PacedClock {
   leave(): void {
     this.thread.coarseMs = 0;
     this.untilLook = 1;
+    this.thread.asks.setDeadlines();
   }
 }

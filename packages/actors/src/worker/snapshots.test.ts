@@ -102,6 +102,17 @@ test.each(['before', 'during'])('it stays if the system stops %s its snapshot', 
   expect(await lines()).toEqual(['first on 0', 'second on 0']);
 });
 
+test('ACTORS-O8: it stays until the reactions to its ask have run', async () => {
+  const { system, nomad, steal, lines } = await stage('none');
+  nomad.tell.consult({ friend: system.spawn(1, Counter) });
+  system.step(0);
+  system.step(1);
+  steal();
+  await system.settle();
+  expect(await lines()).toEqual(['first on 0', 'second on 0', 'reply on 0']);
+  await expect.poll(() => system.workers[0].thread.askers.size).toBe(0);
+});
+
 test('STEALING-2: it stays while it runs under a lease', async () => {
   const { system, nomad, steal, lines } = await stage('none');
   const { main, memory } = system;

@@ -6,7 +6,8 @@
  *   Between the two everybody's mail goes to the remote stack, behind what came before. The heir
  *   stays until the actor ends: who saw no owner then finds one of the two.
  * STEALING-2: no actor moves that is pinned, awaits, or is not runnable. One with isolate state
- *   needs a snapshot, and stays while it has buffers or a lease, or it or the system stops.
+ *   needs a snapshot, and stays while it has buffers, a lease or a pending ask, or it or the
+ *   system stops.
  * STEALING-3: a worker asks one other at a time; who asks again takes back what was not answered.
  * STEALING-4: asking and waking slow down while nothing is handed over, so that actors which must
  *   stay cost the idle workers no CPU. Waking is quick again as soon as an actor that may move has
@@ -182,6 +183,7 @@ export class Stealing {
 
   private maySnapshot(index: number, block: number, { code }: Program): boolean {
     if (code.snapshot === undefined || this.words[block + plain.epoch] !== 0) return false;
+    if (this.thread.askers.has(this.words[block + word.idLow])) return false;
     return !this.thread.buffers.isOwner(index) && !this.starts.isEnding(block);
   }
 

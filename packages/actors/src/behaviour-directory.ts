@@ -2,7 +2,8 @@
  * The behaviours of a system in shared memory: index → module URL, export name and shape.
  * Append-only.
  *
- * DIRECTORY-1: an entry is read only after its `published` word is 1, and never changes then.
+ * DIRECTORY-1: an entry is read only after its `published` word is 1, and never changes then, but
+ *   for the names of its messages, which are for people.
  * DIRECTORY-2: a behaviour has one index. An entry counts when a compare-and-swap has made it the
  *   last of a list, in which its thread has seen no other of that behaviour.
  * DIRECTORY-3: a thread that loses that race, or ends before, leaves an entry that nobody refers
@@ -137,6 +138,26 @@ export class BehaviourDirectory {
     const text = entry * 4 + BehaviourEntry.offset.text;
     const length = words[entry + BehaviourEntry.plain.shapeBytes];
     return length === 0 ? undefined : unpackShape(bytes.slice(text, text + length));
+  }
+
+  /** Writes as many names of messages as fit the rest of an entry. Every thread writes the same. */
+  nameMessages(index: number, names: readonly string[]): void {
+    const rest = this.restOf(index);
+    rest.set(new TextEncoder().encode(`${names.join('\n')}\n`).subarray(0, rest.length));
+  }
+
+  /** Those that were written whole. */
+  messagesAt(index: number): readonly string[] {
+    return decodeUtf8(this.restOf(index).slice()).split('\n').slice(0, -1);
+  }
+
+  private restOf(index: number): Uint8Array {
+    const { words, plan, bytes } = this.region;
+    const entry = plan.sections.behaviours.word + index * ENTRY_WORDS;
+    const { shapeBytes, urlBytes, nameBytes } = BehaviourEntry.plain;
+    const used = words[entry + shapeBytes] + words[entry + urlBytes] + words[entry + nameBytes];
+    const text = entry * 4 + BehaviourEntry.offset.text;
+    return bytes.subarray(text + used, text + TEXT_BYTES);
   }
 
   /** True if actors of a published index take their letters back. */

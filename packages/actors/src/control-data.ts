@@ -18,9 +18,10 @@ export function controlDataOf(
   outside: OutsideNames,
 ): ControlData {
   const { arenas, seed, askTimeoutMs, checks, cpus, clusterData } = options;
+  const { reductions, stealThreshold } = options;
   const { turnReportMs, turnLimitMs, stackMiB, workerHeapMiB, workerYoungHeapMiB } = options;
   return {
-    sizes, shared: region.memory, outside,
+    sizes, shared: region.memory, outside, scheduling: { reductions, stealThreshold },
     arenas, seed, askTimeoutMs, checks, cpus, clusterData,
     turnReportMs, turnLimitMs, stackMiB, workerHeapMiB, workerYoungHeapMiB,
   };

@@ -15,7 +15,7 @@ export const MessageSlot = struct(320, {
   /** Link of the list, stack or pool that holds the slot. */
   next: 'i32',
   payloadBytes: 'u32',
-  /** Microseconds since the system started, from the sender's coarse clock (ACTORS-T3). */
+  /** Microseconds of the sender's coarse clock (ACTORS-T3); 0 if that is no worker. */
   timestamp: 'i64',
   idNode: 'u32',
   /** The pool's word. It names the thread of the id (STAMP-3). */
@@ -271,8 +271,8 @@ export const SystemBlock = struct(128, {
 });
 
 /**
- * A published behaviour. Bytes hold its shape (behaviour-shape.ts), then the module's URL and the
- * export's name in UTF-8.
+ * A published behaviour. Bytes hold its shape (behaviour-shape.ts), then in UTF-8 the module's URL,
+ * the export's name and, from its first turn, the names of its messages.
  */
 export const BehaviourEntry = struct(1_024, {
   /** 1 once everything else is written. */

@@ -34,6 +34,7 @@ import {
   Report,
   Signal,
 } from './phases.js';
+import { schedulingDefaults } from './options.js';
 import { Relations } from './relations.js';
 import { Sleeper } from './sleeper.js';
 import { NewBlocks } from './new-blocks.js';
@@ -196,7 +197,7 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
     mail,
     thread,
     tell: (number) => tell(LOW, HIGH, { number }),
-    scheduler: new Scheduler({ thread, worker: 0, arenas: [] }, () => undefined),
+    scheduler: new Scheduler({ thread, worker: 0, arenas: [], ...schedulingDefaults }, () => {}),
   };
 }
 

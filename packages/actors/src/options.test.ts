@@ -13,6 +13,14 @@ describe('resolveActorSystemOptions', () => {
     expect([turnReportMs, turnLimitMs, askTimeoutMs]).toEqual([20, 5_000, 5_000]);
   });
 
+  test.each([[384, 384, 386, 262_144], [2_048, 1_024, 1_026, 262_656]])(
+    'the defaults fit a machine of %i CPUs',
+    (cpus, workers, heapMiB, slots) => {
+      expect(resolveActorSystemOptions({}, { workers: cpus, seed: 7 }))
+        .toMatchObject({ workers, heapMiB, slots });
+    },
+  );
+
   test('undefined is not given', () => {
     expect(
       resolveActorSystemOptions({ workers: undefined } as ActorSystemOptions, MACHINE).workers,
@@ -32,7 +40,7 @@ describe('resolveActorSystemOptions', () => {
     ['slots is 1023; 2 workers need at least 1024', { workers: 2, slots: 1_023 }],
     ['heapMiB is 8; 100 workers need at least 102', { heapMiB: 8, workers: 100 }],
     ['checks is all; it must be one of development, off', { checks: 'all' }],
-    ['cpus is [0]; it must be an array of 2 integers from 0, one for each worker',
+    ['cpus is [0]; it must be an array of 2 integers from 0 to 1023, one for each worker',
       { workers: 2, cpus: [0] }],
     ['cpus is [0,-1]; it must be', { workers: 2, cpus: [0, -1] }],
     ['cpus is "0,1"; it must be', { workers: 2, cpus: '0,1' }],
@@ -68,11 +76,11 @@ test('events are one line for people, or none', () => {
   expect(describeEvent({ kind: 'escalation', supervisor: 'Model', text: 'why' })).toBe(
     'Model gave up: why',
   );
-  expect(describeEvent({ kind: 'longTurn', worker: 1, actor: 'A#2', ms: 33 })).toBe(
-    'A#2 on worker 1 has been in one turn for 33 ms',
-  );
+  const long = { kind: 'longTurn', worker: 1, actor: 'A#2', message: undefined, ms: 33 } as const;
+  expect(describeEvent(long)).toBe('A#2 on worker 1 has been in one turn for 33 ms');
+  expect(describeEvent({ ...long, message: 'sort' })).toMatch(/33 ms, handling sort$/);
   // An import may take long: who starts is not bothered with it.
-  expect(describeEvent({ kind: 'longTurn', worker: 1, actor: undefined, ms: 33 })).toBeUndefined();
+  expect(describeEvent({ ...long, actor: undefined })).toBeUndefined();
   expect(describeEvent({ kind: 'workerLost', worker: 1, text: 'why' })).toBe(
     'worker 1 was lost: why',
   );

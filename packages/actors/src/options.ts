@@ -3,14 +3,17 @@ import { BLOCK_SEGMENTS_MAX, SLOT_CHUNK } from '@ganglion/memory';
 import { ASK_TIMEOUT_MAX_MS } from './ask-table.js';
 import { ActorsError } from './errors.js';
 import {
+  INITIAL_REDUCTIONS,
   MAILBOX_CAPACITY,
   MAX_ACTORS,
+  MAX_CPUS,
   MAX_NAMES,
   MAX_RELATIONS,
   MAX_TIMERS,
   MAX_WORKERS,
   MESSAGE_SLOTS,
   RELATIONS,
+  STEAL_THRESHOLD,
   TIMER_RECORDS,
 } from './limits.js';
 import type {
@@ -19,10 +22,16 @@ import type {
   ResolvedActorSystemOptions,
   SystemEvent,
 } from './contract/system.js';
+import type { Scheduling } from './protocol.js';
+
+/** Those of a worker. */
+export const schedulingDefaults: Scheduling =
+  Object.freeze({ reductions: INITIAL_REDUCTIONS, stealThreshold: STEAL_THRESHOLD });
 
 /** Defaults that do not depend on the machine. */
 export const actorSystemDefaults: Omit<ResolvedActorSystemOptions, 'workers' | 'seed'> =
   Object.freeze({
+    ...schedulingDefaults,
     maxActors: MAX_ACTORS,
     slots: MESSAGE_SLOTS,
     mailboxCapacity: MAILBOX_CAPACITY,
@@ -60,6 +69,8 @@ const RANGES: Readonly<Record<string, readonly [min: number, max: number]>> = {
   timers: [1, MAX_TIMERS],
   relations: [1, MAX_RELATIONS],
   heapMiB: [8, Math.min(2_048, BLOCK_SEGMENTS_MAX)],
+  reductions: [1, 2 ** 30],
+  stealThreshold: [2, MAX_ACTORS],
   askTimeoutMs: [1, ASK_TIMEOUT_MAX_MS],
   turnReportMs: [1, TURN_MAX_MS],
   turnLimitMs: [1, TURN_MAX_MS],
@@ -77,7 +88,18 @@ export function resolveActorSystemOptions(
   const given = Object.fromEntries(
     Object.entries(options).filter(([, setting]) => setting !== undefined),
   );
-  const resolved = { ...actorSystemDefaults, ...machine, ...given };
+  const workers = options.workers ?? Math.min(machine.workers, MAX_WORKERS);
+  checkRange('workers', workers);
+  const threads = workers + THREADS_BESIDE_WORKERS;
+  const least = { heapMiB: threads, slots: SLOTS_EACH_THREAD * threads };
+  const resolved = {
+    ...actorSystemDefaults,
+    ...machine,
+    workers,
+    heapMiB: Math.max(actorSystemDefaults.heapMiB, least.heapMiB),
+    slots: Math.max(actorSystemDefaults.slots, least.slots),
+    ...given,
+  };
   for (const name of Object.keys(given)) {
     if (!Object.hasOwn(actorSystemDefaults, name) && !Object.hasOwn(machine, name)) {
       throw new ActorsError('ACTORS_OPTION_INVALID', `an actor system has no option ${name}`);
@@ -91,18 +113,11 @@ export function resolveActorSystemOptions(
     );
   }
   checkCpus(resolved);
-  if (resolved.heapMiB < resolved.workers + 2) {
+  for (const name of ['heapMiB', 'slots'] as const) {
+    if (resolved[name] >= least[name]) continue;
     throw new ActorsError(
       'ACTORS_OPTION_INVALID',
-      `heapMiB is ${resolved.heapMiB}; ` +
-        `${resolved.workers} workers need at least ${resolved.workers + 2}`,
-    );
-  }
-  const slotsMin = SLOTS_EACH_THREAD * (resolved.workers + THREADS_BESIDE_WORKERS);
-  if (resolved.slots < slotsMin) {
-    throw new ActorsError(
-      'ACTORS_OPTION_INVALID',
-      `slots is ${resolved.slots}; ${resolved.workers} workers need at least ${slotsMin}`,
+      `${name} is ${resolved[name]}; ${workers} workers need at least ${least[name]}`,
     );
   }
   if (resolved.turnReportMs > resolved.turnLimitMs) {
@@ -130,15 +145,15 @@ export function checkRange(name: string, setting: unknown, least?: number): void
   );
 }
 
-const isCpu = (cpu: unknown): boolean => Number.isInteger(cpu) && (cpu as number) >= 0;
+const isCpu = (cpu: number): boolean => Number.isInteger(cpu) && cpu >= 0 && cpu < MAX_CPUS;
 
 function checkCpus({ cpus, workers }: ResolvedActorSystemOptions): void {
   if (Array.isArray(cpus) && (cpus.length === 0 || cpus.length === workers) && cpus.every(isCpu))
     return;
   throw new ActorsError(
     'ACTORS_OPTION_INVALID',
-    `cpus is ${JSON.stringify(cpus)}; it must be an array of ${workers} integers from 0, ` +
-      'one for each worker',
+    `cpus is ${JSON.stringify(cpus)}; it must be an array of ${workers} integers from 0 ` +
+      `to ${MAX_CPUS - 1}, one for each worker`,
   );
 }
 
@@ -159,7 +174,8 @@ export function describeEvent(event: SystemEvent): string | undefined {
     case 'longTurn':
       return event.actor === undefined
         ? undefined
-        : `${event.actor} on worker ${event.worker} has been in one turn for ${event.ms} ms`;
+        : `${event.actor} on worker ${event.worker} has been in one turn for ${event.ms} ms` +
+          (event.message === undefined ? '' : `, handling ${event.message}`);
     case 'deadLetter':
       return undefined;
     case 'unhandled':

@@ -7,15 +7,19 @@ import type { Neighbour, NodeReport } from './contract/cluster.js';
 import type { ExportName } from './contract/scheduling.js';
 import type { ExitReason } from './contract/behaviour.js';
 import type { ChildPolicy, Strategy, SupervisorPolicy } from './contract/supervision.js';
-import type { Checks, SystemEvent } from './contract/system.js';
+import type { Checks, ResolvedActorSystemOptions, SystemEvent } from './contract/system.js';
 import type { ChildInfo } from './contract/tree.js';
 import type { ActorsErrorCode } from './errors.js';
 import type { MemorySizes } from './memory.js';
 import type { IdWords, SpawnImage } from './spawn.js';
 import type { Placement } from './worker-threads.js';
 
+/** The options by which workers take turns and actors. */
+export type Scheduling = Pick<ResolvedActorSystemOptions, 'reductions' | 'stealThreshold'>;
+
 /** What every thread of a system is started with. */
 export interface ThreadData {
+  readonly scheduling: Scheduling;
   readonly sizes: MemorySizes;
   readonly shared: ArenaMemory;
   readonly arenas: readonly HostArena[];

@@ -5,6 +5,7 @@ import type { ActorRef } from './contract/ref.js';
 import { Counter } from './fixtures/counter.js';
 import { ref, reply, u32, value } from './kinds.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { schedulingDefaults } from './options.js';
 import type { ReplyInDoubt } from './protocol.js';
 import type { ActorRefObject } from './ref-object.js';
 import { drainInbox, settleInDoubt } from './reply.js';
@@ -163,7 +164,8 @@ describe('a reply whose sender dies', () => {
     const { clock, timers } = time;
     const parts = { memory, index: far.index, clock, timers, random: seededRandom(1) };
     const thread = new ActorThread({ ...parts, askTimeoutMs: 5_000 });
-    const scheduler = new Scheduler({ thread, worker: 1, arenas: [] }, () => undefined);
+    const home = { thread, worker: 1, arenas: [], ...schedulingDefaults };
+    const scheduler = new Scheduler(home, () => undefined);
     await new Succession({ thread, scheduler, death: DEATH, pause: soon }).run();
     settleInDoubt(thread, doubt);
     expect(slotsTaken(memory)).toBe(0);

@@ -471,6 +471,7 @@ describe('failures under load', { tags: 'long' }, () => {
     ]);
     const loss = events.findIndex(({ kind }) => kind === 'workerLost');
     expect(events.slice(0, loss)).toContainEqual(longTurnOf('Member', 0));
+    expect(events).toContainEqual(expect.objectContaining({ kind: 'longTurn', message: 'spin' }));
   });
 
   test('KERNELS-H1: the time of native calls counts for no limit of turns', async () => {

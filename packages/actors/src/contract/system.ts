@@ -35,6 +35,8 @@ export type SystemEvent =
       readonly worker: number;
       /** Undefined where no turn is to blame: an import, or what follows an await. */
       readonly actor: string | undefined;
+      /** Undefined also in an init, a terminate, `down`, `exited` and `returned`. */
+      readonly message: string | undefined;
       readonly ms: number;
     }
   /**
@@ -102,7 +104,7 @@ export interface ActorSystemOptions {
   readonly workers?: number;
   /** User actors alive at once, 1 to 1,000,000. @default 1000000 */
   readonly maxActors?: number;
-  /** Message slots of 320 bytes, 256 to 4,194,304. @default 262144 */
+  /** Message slots of 320 bytes, 256 to 4,194,304. @default 262144, or 256 a thread */
   readonly slots?: number;
   /** Messages queued at one actor, 2 to 256. @default 256 */
   readonly mailboxCapacity?: number;
@@ -112,10 +114,17 @@ export interface ActorSystemOptions {
   readonly timers?: number;
   /** Monitors and links that actors have at once, 1 to 1,048,575. @default 262144 */
   readonly relations?: number;
-  /** Shared heap for arguments and for payloads over 256 bytes, in MiB, 8 to 2,048. @default 256 */
+  /**
+   * Shared heap for arguments and for payloads over 256 bytes, in MiB, 8 to 2,048.
+   * @default 256, or 1 a thread
+   */
   readonly heapMiB?: number;
   /** Arenas that actors see as `self.arenas`. @default none */
   readonly arenas?: readonly HostArena[];
+  /** Of a turn; a message costs 1, and 1 for each KiB of its payload. @default 2000 */
+  readonly reductions?: number;
+  /** Runnable actors that a worker must have before another takes some, from 2. @default 3 */
+  readonly stealThreshold?: number;
   /** How long an ask may take, in ms. @default 5000 */
   readonly askTimeoutMs?: number;
   /** A turn longer than this is reported, in ms. @default 20 */

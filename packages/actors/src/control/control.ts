@@ -32,6 +32,7 @@ import type { ActorNode } from './actor-node.js';
 import { FinalEnds } from './final-ends.js';
 import { runLoop } from './loop.js';
 import type { Ending, SupervisedActors } from './supervision.js';
+import { longTurnEvent } from './long-turn.js';
 import { TreeRequests } from './tree-requests.js';
 import { Watchdog } from './watchdog.js';
 import { Workers } from './workers.js';
@@ -96,13 +97,7 @@ export class Control implements SupervisedActors {
       threads:
         parts.thread.memory.region.plan.sections.threads.word + FIRST_WORKER_THREAD * THREAD_WORDS,
       workers: sizes.workers,
-      onLongTurn: (worker, index, ms) =>
-        this.emit({
-          kind: 'longTurn',
-          worker,
-          actor: index === 0 ? undefined : this.#thread.describe(index),
-          ms,
-        }),
+      onLongTurn: (worker, index, ms) => this.emit(longTurnEvent(parts.thread, worker, index, ms)),
       onStuck: (worker) =>
         this.#workers.terminate(worker, 'stuck', `a turn took longer than ${turnLimitMs} ms`),
       wake: (worker) => parts.thread.mail.notices.wake(workerThread(worker, sizes.workers)),

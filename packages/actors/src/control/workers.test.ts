@@ -56,7 +56,7 @@ function staged() {
   };
   const fixed = {
     sizes: memory.sizes, shared: memory.region.memory, arenas: [], seed: 0, askTimeoutMs: 1_000,
-    checks: 'development', cpus: [],
+    checks: 'development', cpus: [], scheduling: { reductions: 2_000, stealThreshold: 3 },
     outside: { cluster: undefined, pinning: undefined, scheduler: undefined, tracer: undefined },
   } as const;
   const lost: string[] = [];

@@ -137,7 +137,7 @@ export class Workers {
 
   #start(worker: number, death: Death | undefined): void {
     const { data, threads, entry } = this.#parts;
-    const { sizes, shared, arenas, seed, askTimeoutMs, checks, outside } = data;
+    const { sizes, shared, arenas, seed, askTimeoutMs, checks, outside, scheduling } = data;
     const workerData: WorkerData = {
       sizes,
       shared,
@@ -146,6 +146,7 @@ export class Workers {
       askTimeoutMs,
       checks,
       outside,
+      scheduling,
       worker,
       cpu: data.cpus[worker] ?? worker % threads.cpuCount,
       death: death && { reason: death.reason, text: death.text },

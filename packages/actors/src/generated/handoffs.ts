@@ -2,7 +2,7 @@
 import { Handoff } from '../handoffs.js';
 import { MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
-import { actor, blockOf, indexIn, own, stamped, threadOf } from './places.js';
+import { actor, blockOf, indexIn, own, SIGNALS, stamped, threadOf } from './places.js';
 
 /** Words of the largest payload of a hand-off. */
 export const HANDOFF_WORDS = 2;
@@ -77,7 +77,7 @@ export function relayOf(mail: Mailboxes, statements: RelayStatements): string {
       let next;
       {
         const block = ${blockOf(mail, thread.handoffLow)};
-        if ((${actor.epoch} | ${actor.isNew}) !== 0) ${handled}
+        if ((${actor.epoch} | ${actor.isNew} | ${SIGNALS}) !== 0) ${handled}
         next = ${actor.behaviour};
       }
       if (next !== ${behaviour}) {

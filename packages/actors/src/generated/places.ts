@@ -8,6 +8,7 @@
  */
 import { SlotList } from '@ganglion/memory';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
+import { SIGNAL_BITS_MASK } from '../notices.js';
 import { PrivateBlock } from '../private-block.js';
 import type { Mailboxes } from '../mailbox.js';
 
@@ -75,6 +76,9 @@ type Texts<S extends { readonly plain: object }> = Readonly<Record<keyof S['plai
 /** The words of the actor at `block`. */
 export const actor: Texts<typeof ActorBlock> =
   textsOf(ActorBlock.plain, (word) => `words[block + ${word}]`);
+
+/** The signals that wait for it; 0 if none does. */
+export const SIGNALS: string = `(${actor.signals} & ${SIGNAL_BITS_MASK})`;
 
 /** The words of the slot at `at`. */
 export const header: Texts<typeof MessageSlot> =

@@ -18,7 +18,9 @@ import { dispatchNames, dispatchOf, handleOf, messageNames } from './dispatch.js
 import type { DispatchedMessage, DispatchScope, HeldHandler } from './dispatch.js';
 import { HANDOFF_WORDS, openOf, Relayed, relayOf } from './handoffs.js';
 import { frontAt, topAt } from './lists.js';
-import { actor, blockOf, indexIn, own, slotIn, slotWord, stamped, threadOf } from './places.js';
+import {
+  actor, blockOf, indexIn, own, SIGNALS, slotIn, slotWord, stamped, threadOf,
+} from './places.js';
 import { seriesOf } from './series.js';
 import { EXPIRED } from './views.js';
 import type { FieldsViewObject } from './views.js';
@@ -196,7 +198,7 @@ function sharedSelf(isChecked: boolean): SelfStatements {
   };
 }
 
-/** Marks the turn for the watchdog and for a successor, and takes in the mail of other threads. */
+/** Marks the turn for the watchdog and for a successor. */
 function beginOf({ threadBlock }: Mailboxes): string {
   return `const low = words[block + ${word.idLow}];
     const high = words[block + ${word.idHigh}];
@@ -204,8 +206,7 @@ function beginOf({ threadBlock }: Mailboxes): string {
     words[${threadBlock + thread.turnActor}] = index;
     words[${threadBlock + thread.turnSequence}] += 1;
     ${stamped(fromLow)} = low;
-    ${stamped(fromHigh)} = high;
-    if (words[block + ${word.remoteStack}] !== 0) mail.refill(block);`;
+    ${stamped(fromHigh)} = high;`;
 }
 
 /** What came to the remote stack during the turn is announced (NOTICE-1). */
@@ -249,6 +250,8 @@ function nextOf(mail: Mailboxes, behaviour: number): string {
     const block = ${blockOf(mail, 'index')};
     if (${actor.owner} !== ${mail.thread} || ${actor.phase} !== ${Phase.running} ||
       (${actor.epoch} | ${actor.activation}) !== 0) return ${NOBODY};
+    if (${actor.remoteStack} !== 0) mail.refill(block);
+    if (${SIGNALS} !== 0) return ${NOBODY};
     const behaviour = ${actor.behaviour};
     if (top < 0) ${own.frontHead} = position + 1;
     else {

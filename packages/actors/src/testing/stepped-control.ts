@@ -6,7 +6,7 @@ import { Control } from '../control/control.js';
 import type { ControlParts } from '../control/control.js';
 import { ActorsError } from '../errors.js';
 import { SystemBlock } from '../layouts.js';
-import { actorSystemDefaults } from '../options.js';
+import { actorSystemDefaults, schedulingDefaults } from '../options.js';
 import type { FromControl, ToControl } from '../protocol.js';
 import { Sleeper } from '../sleeper.js';
 import type { ActorThread } from '../thread.js';
@@ -60,6 +60,7 @@ export class SteppedControl {
     this.#control = new Control({
       data: {
         ...fixed, turnReportMs, turnLimitMs, stackMiB, workerHeapMiB, workerYoungHeapMiB,
+        scheduling: schedulingDefaults,
       },
       thread,
       threads: { cpuCount: 1, start: startsNone },

@@ -1,6 +1,5 @@
 /** A scheduler worker without a thread and without a loop: it does what it is told to. */
 import type { ActorThread } from '../thread.js';
-import { INITIAL_REDUCTIONS } from '../limits.js';
 import { Sleeper } from '../sleeper.js';
 import type { Scheduler } from '../worker/scheduler.js';
 import type { SteppedEnd } from './end.js';
@@ -34,11 +33,12 @@ export class SteppedWorker implements SteppedEnd {
   /** Handles at most one message; how many. */
   stepMessage(): number {
     const { scheduler } = this;
+    const { reductions } = scheduler.turns;
     scheduler.turns.reductions = 1;
     try {
       return scheduler.step(1);
     } finally {
-      scheduler.turns.reductions = INITIAL_REDUCTIONS;
+      scheduler.turns.reductions = reductions;
     }
   }
 }

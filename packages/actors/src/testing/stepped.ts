@@ -29,9 +29,10 @@ import { GuardedQueue } from '../guarded-queue.js';
 import { GENERATIONS, MAX_WORKERS } from '../limits.js';
 import { SystemMemory } from '../memory.js';
 import type { MemorySizes } from '../memory.js';
-import { checkRange } from '../options.js';
+import { checkRange, schedulingDefaults } from '../options.js';
 import { CONTROL_THREAD, MAIN_THREAD } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
+import type { Scheduling } from '../protocol.js';
 import { ClusterCalls } from '../remote/cluster-calls.js';
 import { requestActor } from '../remote/request.js';
 import { drainInbox } from '../reply.js';
@@ -51,7 +52,7 @@ import { SteppedControl } from './stepped-control.js';
 import { SteppedWorker } from './stepped-worker.js';
 
 /** Sizes of a stepped system. */
-export type SteppedOptions = Partial<Omit<MemorySizes, 'node'>> & {
+export type SteppedOptions = Partial<Omit<MemorySizes, 'node'> & Scheduling> & {
   /** Behaviours that every thread knows from the start. */
   readonly behaviours: readonly AnyBehaviour[];
   /** Arenas that actors see as `self.arenas`. @default none */
@@ -327,8 +328,9 @@ class Stepped implements SteppedSystem {
       if (thread instanceof TracedThread) thread.exited(low, reason, text);
       if (!isSupervised) this.exits.push({ index: indexOfId(low), reason, text });
     };
-    const scheduler = new Scheduler({ thread, worker, arenas: this.#arenas }, onExit);
-    return new SteppedWorker(worker, thread, scheduler);
+    const { reductions, stealThreshold } = { ...schedulingDefaults, ...this.#options };
+    const home = { thread, worker, arenas: this.#arenas, reductions, stealThreshold };
+    return new SteppedWorker(worker, thread, new Scheduler(home, onExit));
   }
 
   #queueOf(worker: number): GuardedQueue | undefined {
@@ -355,7 +357,7 @@ function mainEnd(thread: ActorThread): SteppedEnd {
 /** @throws ActorsError ACTORS_OPTION_INVALID */
 function checkSizes(given: Readonly<Record<string, unknown>>): void {
   for (const [name, setting] of Object.entries(given)) {
-    if (!Object.hasOwn(steppedDefaults, name))
+    if (!Object.hasOwn(steppedDefaults, name) && !Object.hasOwn(schedulingDefaults, name))
       throw new ActorsError('ACTORS_OPTION_INVALID', `a stepped system has no option ${name}`);
     // A test may want these scarcer than threads could work with.
     checkRange(name, setting, name === 'slots' || name === 'heapMiB' ? 1 : undefined);

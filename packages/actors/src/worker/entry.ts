@@ -60,7 +60,7 @@ const thread = threadFor(parts, { tracer, worker }, (event) => post({ kind: 'eve
 const traced = thread instanceof TracedThread ? thread : undefined;
 const calls = new HandlerCalls(thread, worker, (requests) => post({ kind: 'requests', requests }));
 const scheduler = new Scheduler(
-  { thread, worker, arenas: data.arenas, calls },
+  { thread, worker, arenas: data.arenas, calls, ...data.scheduling },
   (low, reason, text, isSupervised) => {
     traced?.exited(low, reason, text);
     // A supervisor tells of its own.

@@ -17,7 +17,6 @@ import { isThenable } from '../generated/dispatch.js';
 import { EXPIRED } from '../generated/views.js';
 import type { FieldsViewObject } from '../generated/views.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
-import { INITIAL_REDUCTIONS } from '../limits.js';
 import { Phase, Signal } from '../phases.js';
 import type { Program } from '../program.js';
 import type { News } from '../relations.js';
@@ -93,7 +92,7 @@ export class NewsTurns {
   /** Within a turn: who dies with news in hand has not handled them, and neither has the actor. */
   #runAll(index: number, block: number, id: IdWords, program: Program): boolean {
     const { relations } = this.#thread;
-    let left = INITIAL_REDUCTIONS;
+    let left = this.#home.reductions;
     const kept: number[] = [];
     let outcome = GOES_ON;
     for (let node = relations.takeNews(index); node !== 0;) {

@@ -9,7 +9,8 @@
  *   the others by a message to itself. It also ends with the message in which the watchdog finds
  *   it: a backlog of slow handlers holds up no signal, and is not taken for one that is stuck.
  * SCHEDULER-3: signals come before messages: they are handled when the actor becomes ready,
- *   between turns.
+ *   between turns, and at the latest before its next turn, when that has taken in its mail. So no
+ *   message overtakes a signal that was sent before it.
  */
 import type { ExitListener } from '../exit-event.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
@@ -53,7 +54,7 @@ export class Scheduler {
     this.words = home.thread.words;
     this.clock = new PacedClock(home.thread);
     this.lives = new Lives(home, onExit);
-    this.stealing = new Stealing(home.thread, this.lives.starts);
+    this.stealing = new Stealing(home, this.lives.starts);
     this.turns = new WorkerTurns(home, this.lives, this.stealing);
     this.step = this.createStep();
   }

@@ -19,12 +19,13 @@ import { shardedOn } from '../sharded.js';
 import type { ActorThread } from '../thread.js';
 import type { CalledSupervisor, HandlerCalls } from '../tree/calls.js';
 import type { LaterObject } from '../timer-messages.js';
+import type { Scheduling } from '../protocol.js';
 import { isForOtherNode, placementOf } from '../worker-threads.js';
 import { demonitor, exit, link, monitor, unlink } from './relating.js';
 import { asNative } from './turn-mark.js';
 
 /** What a worker gives to the actors on it. */
-export interface WorkerHome {
+export interface WorkerHome extends Scheduling {
   readonly thread: ActorThread;
   /** Index of the worker, from 0. */
   readonly worker: number;

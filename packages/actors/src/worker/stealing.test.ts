@@ -49,6 +49,15 @@ function steal({ workers, step }: SteppedSystem, nowMs = 1_000): void {
 const shares = (): number[] => [0, 1].map((worker) => ran.filter((run) => run === worker).length);
 
 describe('ACTORS-S2', () => {
+  test.each([[8, [5, 4]], [9, [9, 0]]])('the threshold may be %d', async (stealThreshold, runs) => {
+    ran.length = 0;
+    const stepped = steppedSystem({ behaviours: [Mobile], stealThreshold });
+    for (let n = 0; n < 9; n++) stepped.spawn(0, Mobile).tell.add();
+    steal(stepped);
+    await stepped.settle();
+    expect(shares()).toEqual(runs);
+  });
+
   test.each([
     [2, [2, 0]],
     [3, [3, 0]],

@@ -16,12 +16,12 @@
 import { createReturnStacks } from '@ganglion/memory';
 import type { ReturnStacks } from '@ganglion/memory';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
-import { STEAL_THRESHOLD } from '../limits.js';
 import type { Mailboxes } from '../mailbox.js';
 import { FIRST_WORKER_THREAD, Phase } from '../phases.js';
 import type { Program } from '../program.js';
 import type { ActorThread } from '../thread.js';
 import type { ActorTimers } from '../timers.js';
+import type { WorkerHome } from './self.js';
 import type { Starts } from './starts.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
@@ -47,6 +47,7 @@ export class Stealing {
   private readonly words: Int32Array;
   private readonly threads: number;
   private readonly workers: number;
+  private readonly threshold: number;
   private readonly handed: ReturnStacks;
   private readonly starts: Starts;
   /** Thread that was asked and has not answered as far as is known, or 0. */
@@ -56,7 +57,8 @@ export class Stealing {
   private wakeMs = 0;
   private wakePauseMs = WAKE_MS;
 
-  constructor(thread: ActorThread, starts: Starts) {
+  constructor({ thread, stealThreshold }: WorkerHome, starts: Starts) {
+    this.threshold = stealThreshold;
     this.thread = thread;
     this.mail = thread.mail;
     this.timers = thread.actorTimers;
@@ -116,7 +118,7 @@ export class Stealing {
     // A store of the same number would take the line from every worker that reads it.
     if (this.runnableOf(this.thread.index) !== runnable)
       this.words[this.mail.threadBlock + RUNNABLE] = runnable;
-    if (runnable < STEAL_THRESHOLD || this.workers === 1) return;
+    if (runnable < this.threshold || this.workers === 1) return;
     const isWorthIt = this.mayMove(this.words[this.mail.threadBlock + TURN_ACTOR]);
     if (nowMs < this.wakeMs + (isWorthIt ? WAKE_MS : this.wakePauseMs)) return;
     const sleeper = this.first((at) => this.words[at + SLEEPING] !== 0);
@@ -150,7 +152,7 @@ export class Stealing {
   private give(taker: number): number {
     const { runQueue } = this.mail;
     const runnable = runQueue.size;
-    if (runnable < STEAL_THRESHOLD) return 0;
+    if (runnable < this.threshold) return 0;
     const wanted = Math.min(HANDED_MAX, runnable >> 1);
     const kept: number[] = [];
     let given = 0;
@@ -199,9 +201,9 @@ export class Stealing {
   /** A random worker if it has enough, else the one that has the most; 0 if none has enough. */
   private victim(): number {
     const random = FIRST_WORKER_THREAD + Math.floor(this.thread.random.float() * this.workers);
-    if (random !== this.thread.index && this.runnableOf(random) >= STEAL_THRESHOLD) return random;
+    if (random !== this.thread.index && this.runnableOf(random) >= this.threshold) return random;
     let longest = 0;
-    let most = STEAL_THRESHOLD - 1;
+    let most = this.threshold - 1;
     for (let thread = FIRST_WORKER_THREAD; thread < this.threadsEnd; thread++) {
       const runnable = thread === this.thread.index ? 0 : this.runnableOf(thread);
       if (runnable <= most) continue;

@@ -12,7 +12,7 @@ import type { Relay, Turns, TurnWorker } from '../generated/turns.js';
 import type { FieldsViewObject } from '../generated/views.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
 import { PrivateBlock } from '../private-block.js';
-import { INITIAL_REDUCTIONS } from '../limits.js';
+import { SIGNAL_BITS_MASK } from '../notices.js';
 import { Phase } from '../phases.js';
 import { UnknownBehaviours } from '../unknown-behaviours.js';
 import { isFenced } from './fence.js';
@@ -28,6 +28,8 @@ const INDEX_MASK = 2 ** 20 - 1;
 const { idLow: ID_LOW, idHigh: ID_HIGH, owner: OWNER, phase: PHASE } = ActorBlock.word;
 const { activation: ACTIVATION, behaviour: BEHAVIOUR, epoch: EPOCH } = ActorBlock.plain;
 const { isNew: IS_NEW } = ActorBlock.plain;
+const { remoteStack: REMOTE_STACK, signals: SIGNALS } = ActorBlock.word;
+const SIGNALLED = SIGNAL_BITS_MASK;
 const { handoffLow, inHand, isLookDue, stealRequest, turnActor, turnSequence } = ThreadBlock.word;
 const { budget: BUDGET, handled: HANDLED, ready: READY, turns: TURNS } = PrivateBlock.plain;
 const { relaysLeft: RELAYS_LEFT } = PrivateBlock.plain;
@@ -35,7 +37,7 @@ const BUDGET_MAX = 2 ** 30;
 
 /** See the file's header. */
 export class WorkerTurns implements TurnWorker<ActorSelf> {
-  reductions = INITIAL_REDUCTIONS;
+  reductions: number;
   readonly compiled: (Turns | undefined)[] = [];
   readonly relays: (Relay | undefined)[] = [];
   /**
@@ -50,7 +52,9 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
   constructor(home: WorkerHome, lives: Lives, stealing: Stealing) {
     this.home = home;
     this.lives = lives;
-    const { words, index: me, mail: { own, blocks, runQueue, threadBlock } } = home.thread;
+    this.reductions = home.reductions;
+    const { words, index: me, mail } = home.thread;
+    const { own, blocks, runQueue, threadBlock } = mail;
     const { compiled } = this;
     const makeReady = (index: number): number => {
       const block = blocks + (index & INDEX_MASK) * BLOCK_WORDS;
@@ -58,11 +62,14 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
       if (words[block + OWNER] !== me || words[block + PHASE] !== RUNNING) return NOBODY;
       const isUsual = (words[block + EPOCH] | words[block + ACTIVATION]) === 0;
       if (!isUsual && this.preempts(index, block)) return NOBODY;
+      if (words[block + REMOTE_STACK] !== 0) mail.refill(block);
+      const isSignalled = (words[block + SIGNALS] & SIGNALLED) !== 0;
+      if (isSignalled && !this.outlivesSignals(index, block)) return NOBODY;
       own[READY] = index;
       return words[block + BEHAVIOUR];
     };
     this.run = (count, budget) => {
-      own[BUDGET] = Math.min(budget, BUDGET_MAX);
+      own[BUDGET] = budget < BUDGET_MAX ? budget : BUDGET_MAX;
       for (own[TURNS] = count; own[TURNS] > 0 && own[HANDLED] < budget; own[TURNS] -= 1) {
         const index = runQueue.pop();
         if (index === 0) break;
@@ -110,7 +117,7 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
     const { own, handoffs, stamp, threadBlock } = mail;
     const block = mail.blocks + (words[threadBlock + handoffLow] & INDEX_MASK) * BLOCK_WORDS;
     const most = Math.min(own[TURNS] - 1, own[BUDGET] - own[HANDLED], stamp.untilCarry);
-    const isUsual = most > 0 &&
+    const isUsual = most > 0 && (words[block + SIGNALS] & SIGNALLED) === 0 &&
       (words[block + EPOCH] | words[block + IS_NEW] | words[threadBlock + isLookDue]) === 0;
     const isEntered = isUsual && handoffs.enter();
     if (isEntered && this.relay(words[block + BEHAVIOUR], most) !== Relayed.left) {
@@ -151,6 +158,7 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
       this.lives.starts.park(thread.mail.own[READY], [behaviour]);
       return NOBODY;
     }
+    thread.directory.nameMessages(behaviour, program.messages.map(({ name }) => name));
     this.compiled[behaviour] = compileTurns(thread, this, behaviour, program);
     return behaviour;
   }
@@ -163,6 +171,14 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
     else if (thread.words[block + ACTIVATION] !== 0) this.resume(index, block);
     else return false;
     return true;
+  }
+
+  /** SCHEDULER-3. */
+  private outlivesSignals(index: number, block: number): boolean {
+    const { thread } = this.home;
+    const [low, high] = [thread.words[block + ID_LOW], thread.words[block + ID_HIGH]];
+    this.lives.signals(index, block);
+    return thread.isRunning(low, high);
   }
 
   /** Lets a generator handler go on (STEPS-1). */

@@ -1,10 +1,12 @@
 /** How an ask begins: its place in the table, the slot of its reply (REPLY-1), its request. */
+import { indexOfId } from './actor-id.js';
 import type { AskOptions } from './contract/messages.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import { CONTROL_THREAD } from './phases.js';
 import type { CompiledMessage } from './program.js';
 import type { ActorThread } from './thread.js';
 
+const BLOCK_WORDS = ActorBlock.size / 4;
 const SLOT_WORDS = MessageSlot.size / 4;
 const OWNER = ActorBlock.word.owner;
 const BEHAVIOUR = ActorBlock.plain.behaviour;
@@ -31,6 +33,9 @@ export type Asking = (
 /** One thread's. A closure, so that the memory is a constant of its code. */
 export function createAsking(thread: ActorThread): Asking {
   const { words, doubles, mail, asks, askTimeoutMs, clock } = thread;
+  const { blocks, slotBase, posts: { takeSlot } } = mail;
+  // What a module imports or exports is no constant to V8.
+  const [control, indexOf, deadlineOf] = [CONTROL_THREAD, indexOfId, deadlineAt];
   const lastTicket = mail.threadBlock + ThreadBlock.word.lastTicket;
   return (low, high, message, payload, options) => {
     // With the rest inside the executor, an ask took a twentieth longer.
@@ -46,12 +51,12 @@ export function createAsking(thread: ActorThread): Asking {
       const timeoutMs = (options as AskOptions | undefined)?.timeoutMs ?? askTimeoutMs;
       ticket = asks.enter(low, message, timeoutMs, resolve, reject);
       words[lastTicket] = ticket;
-      replySlot = mail.posts.takeSlot() || mail.reserve(low);
-      words[mail.slotBase + replySlot * SLOT_WORDS + ASK_THREAD] = 0;
+      replySlot = takeSlot() || mail.reserve(low);
+      words[slotBase + replySlot * SLOT_WORDS + ASK_THREAD] = 0;
       const { coarseMs } = thread;
-      const deadline = deadlineAt(mail.slotBase, replySlot);
+      const deadline = deadlineOf(slotBase, replySlot);
       // By the time before a long turn, an ask for another node would have none left (ASKED-3).
-      if (coarseMs === 0 || words[thread.blockOf(low) + OWNER] === CONTROL_THREAD) {
+      if (coarseMs === 0 || words[blocks + indexOf(low) * BLOCK_WORDS + OWNER] === control) {
         asks.setDeadlines();
         doubles[deadline] = clock.monotonicMs() + timeoutMs;
       } else doubles[deadline] = coarseMs + timeoutMs;

@@ -60,7 +60,12 @@ export class RunQueue implements WorkerQueue {
   }
 
   get size(): number {
-    if (this.own[LIMIT] !== 0) return this.inFront;
+    const { own } = this;
+    return own[LIMIT] === 0 ? this.countAll() : (own[TAIL] - own[HEAD]) | 0;
+  }
+
+  /** No getter: V8 would take it for frequent, and put it into every caller of `size`. */
+  private countAll(): number {
     return this.inFront + ((this.tail - this.head) | 0) + this.inAhead;
   }
 

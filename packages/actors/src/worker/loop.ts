@@ -94,7 +94,7 @@ export class WorkerLoop {
       const handled = step(STEP_MESSAGES, true);
       const runnable = runQueue.size;
       this.sinceYield += handled;
-      clock.pass();
+      clock.pass(1);
       if ((runnable | words[threadBlock + RUNNABLE]) !== 0) stealing.share(clock.lookedMs);
       if ((handled | runnable) === 0) end('idle');
       else if (this.sinceYield >= YIELD_MESSAGES || clock.isDue) end('due');
@@ -103,7 +103,7 @@ export class WorkerLoop {
     const next = (): void => {
       try {
         // The way to `spinsToWork` is longer than another worker takes for its answer.
-        if (runQueue.size === 0 && !lives.isAwaiting && spin.mayIdleSpin()) sleeper.glance(LOOKS);
+        if (!lives.isAwaiting && runQueue.size === 0 && spin.mayIdleSpin()) sleeper.glance(LOOKS);
         if (this.running) pass();
         else end('due');
       } catch (error) {

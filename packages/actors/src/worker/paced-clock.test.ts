@@ -19,7 +19,7 @@ describe('the clock of a loop', () => {
   it('ACTORS-T3: is looked at every 16 passes at most while they are short', () => {
     const { seen, clock } = paced(0.02);
     clock.look();
-    for (let pass = 0; pass < 1_000; pass++) clock.pass();
+    for (let pass = 0; pass < 1_000; pass++) clock.pass(1);
     expect(seen.readings).toBeGreaterThan(1_000 / 16);
     expect(seen.readings).toBeLessThan(1_000 / 16 + 10);
   });
@@ -27,7 +27,7 @@ describe('the clock of a loop', () => {
   it('ACTORS-T3: is looked at every 256 passes while those take microseconds in all', () => {
     const { seen, clock } = paced(0.004);
     clock.look();
-    for (let pass = 0; pass < 511; pass++) clock.pass();
+    for (let pass = 0; pass < 511; pass++) clock.pass(1);
     expect(clock.untilLook).toBe(256);
     seen.passMs = 0.02;
     clock.pass(256);
@@ -37,11 +37,11 @@ describe('the clock of a loop', () => {
   it('PACE-1: is looked at after every pass once passes are long', () => {
     const { seen, clock } = paced(0.02);
     clock.look();
-    for (let pass = 0; pass < 100; pass++) clock.pass();
+    for (let pass = 0; pass < 100; pass++) clock.pass(1);
     seen.passMs = 0.3;
-    for (let pass = 0; pass < 16; pass++) clock.pass();
+    for (let pass = 0; pass < 16; pass++) clock.pass(1);
     const before = seen.readings;
-    for (let pass = 0; pass < 50; pass++) clock.pass();
+    for (let pass = 0; pass < 50; pass++) clock.pass(1);
     expect(seen.readings - before).toBe(50);
   });
 
@@ -52,7 +52,7 @@ describe('the clock of a loop', () => {
     clock.leave();
     expect(thread.coarseMs).toBe(0);
     const before = seen.readings;
-    clock.pass();
+    clock.pass(1);
     expect(seen.readings).toBe(before + 1);
   });
 });

@@ -51,9 +51,8 @@ export class PacedClock {
   }
 
   /** Passes have ended. */
-  pass(count = 1): void {
-    this.untilLook -= count;
-    if (this.untilLook <= 0) this.pace();
+  pass(count: number): void {
+    if ((this.untilLook -= count) <= 0) this.pace();
   }
 
   private pace(): void {

@@ -1,11 +1,21 @@
 /** The end of one start of an actor, in one word of shared memory. */
 import type { ExitReason } from './contract/behaviour.js';
+import { Relation } from './layouts.js';
 import { reasonNumber, reasonOf } from './phases.js';
 
 const REASON_BITS = 4;
 const REASON_MASK = (1 << REASON_BITS) - 1;
 const RAN = 1 << REASON_BITS;
 const INCARNATION_SHIFT = REASON_BITS + 1;
+const { event: RING, otherNext: RING_END } = Relation.word;
+
+/** Exits that a monitor keeps; one more place of its ring is being written. */
+export const EXITS_KEPT: number = RING_END - RING - 1;
+
+/** The word of a monitor's record for its exit with this number. */
+export function exitWord(number: number): number {
+  return RING + ((number >>> 0) % (EXITS_KEPT + 1));
+}
 
 /** Told of every exit on its worker, before the actor's id changes. */
 export type ExitListener = (

@@ -335,19 +335,16 @@ export const TimerRecord = struct(64, {
  * A relation of two actors, a monitor or a link: an end of its maker and an end of the other, at
  * half the record's size from each other. `relations.ts` says who writes which word.
  */
-export const Relation = struct(64, {
+export const Relation = struct(128, {
   /** Link of the list of the end's actor. */
   next: 'i32',
   /** Link of the news that wait for the end's actor. */
   newsNext: 'i32',
   low: 'i32',
   high: 'i32',
-  /** Exits that a monitor was told of, and the last two by turns; a link's, by receiver. */
-  exits: 'i32',
+  /** A ring of a monitor's last exits (RELATIONS-2); of a link the first two, by receiver. */
   event: 'i32',
-  otherEvent: 'i32',
-  /** Exits that the monitoring actor was told of. */
-  seen: 'u32',
+  otherEvents: ['i32', 11],
   otherNext: 'i32',
   otherNewsNext: 'i32',
   otherLow: 'i32',
@@ -356,7 +353,10 @@ export const Relation = struct(64, {
   state: 'i32',
   /** Rises when the record is taken. */
   ticket: 'u32',
-  reserved: ['u32', 2],
+  /** Exits that a monitor was told of, and its actor. */
+  exits: 'i32',
+  seen: 'u32',
+  reserved: ['u32', 8],
 });
 
 /** Heads of an actor's relations, by its index. */

@@ -3,7 +3,7 @@
  * relations.ts.
  */
 import { indexOfId } from './actor-id.js';
-import { isSameExit } from './exit-event.js';
+import { exitWord, isSameExit } from './exit-event.js';
 import { ActorRelations, Relation } from './layouts.js';
 import type { RelationRecords } from './relation-records.js';
 import { Flag, listedBit, queuerOf, receiverOf, withQueuer } from './relation-state.js';
@@ -127,9 +127,9 @@ export class RelationExits {
     const at = records.at(record);
     const before = this.words[at + exits];
     const isTold = before !== 0 && (exit === NO_EVENT ||
-      isSameExit(this.words[at + event + (before & 1)], exit));
+      isSameExit(this.words[at + exitWord(before)], exit));
     if (!isTold && exit !== NO_EVENT) {
-      Atomics.store(this.words, at + event + ((before + 1) & 1), exit);
+      Atomics.store(this.words, at + exitWord(before + 1), exit);
       Atomics.store(this.words, at + exits, before + 1);
     }
     if (isTold && exit === NO_EVENT) {

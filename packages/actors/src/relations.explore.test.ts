@@ -66,7 +66,7 @@ function hear(words: Int32Array, note: (incarnation: number) => void): void {
     const next = relations.nextNews(node);
     const news = relations.read(node, WATCHER);
     if (news !== undefined) note(news.incarnation);
-    node = next;
+    node = next || relations.takeNews(indexOfId(WATCHER.low));
   }
 }
 

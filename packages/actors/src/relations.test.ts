@@ -360,21 +360,39 @@ describe('restarts', () => {
     ]);
   });
 
-  test('RELATIONS-2: exits before the watcher ran are one event that counts', async () => {
+  /** Signals to a monitored actor, all of which it handles before its watcher runs. */
+  async function behindItsBack(signals: readonly number[]): Promise<ActorRef> {
     const [one, other] = [watcher(), supervised(Plain, 1)];
     await system.settle();
     await run(one, (self) => self.monitor(other));
     const { low, high } = wordsOf(other);
-    const { killed, start, shutdown, normal } = Signal;
-    for (const bits of [killed, start, shutdown, start, normal]) {
+    for (const bits of signals) {
       system.main.mail.notices.signal(low, high, bits);
       system.step(1);
     }
+    one.tell.note({ number: 1 });
     await system.settle();
-    expect(told()).toEqual(['down x3 2 normal 3']);
-    await signal(other, Signal.start);
-    await exit(other);
-    expect(told()).toEqual(['down 2 killed 4']);
+    return other;
+  }
+
+  test('RELATIONS-2: each exit before the watcher ran is an event, before its mail', async () => {
+    const { killed, start, shutdown, normal, end } = Signal;
+    await behindItsBack([killed, start, shutdown, start, normal, end]);
+    expect(told()).toEqual(['down 2 killed 1', 'down 2 shutdown 2', 'down 2 normal 3', 'note 1']);
+    expect(used()).toBe(0);
+  });
+
+  test('RELATIONS-2: of more than eleven, the oldest that is kept counts the others', async () => {
+    const lives = Array.from({ length: 30 }, () => [Signal.killed, Signal.start]);
+    await exit(await behindItsBack(lives.flat()));
+    const single = Array.from({ length: 10 }, (_, n) => `down 2 killed ${21 + n}`);
+    expect(told()).toEqual(['down x20 2 killed 20', ...single, 'note 1', 'down 2 killed 31']);
+  });
+
+  test('RELATIONS-5: a monitor that is ended at the first of them tells no other', async () => {
+    then = (self) => void self.demonitor(results[0] as number);
+    await behindItsBack([Signal.killed, Signal.start, Signal.killed, Signal.end]);
+    expect([told(), used()]).toEqual([['down 2 killed 1', 'note 1'], 0]);
   });
 
   test('a failed start is an exit of the incarnation that it would have been', async () => {

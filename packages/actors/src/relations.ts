@@ -9,9 +9,9 @@
  * RELATIONS-1 (ACTORS-O5): a relation takes its record when it is made. What happens to it later,
  *   news of exits included, needs none, and no slot.
  * RELATIONS-2: a monitor is told of every exit until its actor has ended for good: exits are
- *   counted and the last two kept by turns, so that its reader finds count and exit of one moment,
- *   however many came before it looked. The exit is written before the mark that queues the news;
- *   the reader clears the mark, then reads. So no exit stays unseen.
+ *   counted and the last EXITS_KEPT kept, as many as end a supervisor by default. They are read
+ *   one by one; the oldest counts those before it. The exit is written before the mark that queues
+ *   the news; the reader clears the mark, then reads. So no exit stays unseen.
  * RELATIONS-3: a link is over with the first exit of either actor; of two exits at the same time
  *   one wins the state word. Of several links of the same two actors one tells.
  * RELATIONS-4: the list of an actor that ends for good is closed after its id has changed. An end
@@ -30,7 +30,7 @@
  */
 import { STACK_CLOSED } from '@ganglion/memory';
 import { indexOfId } from './actor-id.js';
-import { readExit } from './exit-event.js';
+import { EXITS_KEPT, exitWord, readExit } from './exit-event.js';
 import type { ExitRecord } from './exit-event.js';
 import { ActorRelations, Relation } from './layouts.js';
 import { MAX_RELATIONS } from './limits.js';
@@ -60,7 +60,17 @@ export interface News extends ExitRecord {
   readonly other: IdWords;
   /** Exits since the last news. */
   readonly exits: number;
+  /** The monitor has later exits, and is among the news again. */
+  readonly hasMore: boolean;
 }
+
+interface NextExit extends Pick<News, 'hasMore'> {
+  readonly exit: number;
+  /** With those before it that were not kept; 0 if there is none. */
+  readonly count: number;
+}
+
+const onlyExit = (exit: number): NextExit => ({ exit, count: 1, hasMore: false });
 
 /** See the file's header. */
 export class Relations {
@@ -232,26 +242,31 @@ export class Relations {
     // An exit takes its end out of its list; `sever` does not.
     if (isLink && (before & listedBit(1 - (node & 1))) !== 0) this.telling.discarded(other);
     const isGone = (before & Flag.gone) !== 0;
-    const told = isGone ? { count: 1, last: NO_EVENT } : this.#exitsOf(node, isLink);
-    if (isLink || isGone || (before & listedBit(1)) === 0) {
+    const { exit, count, hasMore } = isGone ? onlyExit(NO_EVENT) : this.#nextExit(node, isLink);
+    if (hasMore) {
+      this.telling.queue(node, own, (state) =>
+        (queuerOf(state) === 0 ? withQueuer(state, records.stamp, 0) : state));
+    } else if (isLink || isGone || (before & listedBit(1)) === 0) {
       if (!isLink) records.change(record, (state) => state & ~Flag.alive);
       this.telling.discarded(own);
     }
-    if (told.count === 0) return undefined;
-    return { isLink, monitor, other, exits: told.count, ...readExit(told.last) };
+    if (count === 0) return undefined;
+    return { isLink, monitor, other, exits: count, hasMore, ...readExit(exit) };
   }
 
-  #exitsOf(node: number, isLink: boolean): { readonly count: number; readonly last: number } {
+  #nextExit(node: number, isLink: boolean): NextExit {
     const words = this.#words;
     const at = this.records.at(node >> 1);
-    if (isLink) return { count: 1, last: Atomics.load(words, at + event + (node & 1)) };
+    if (isLink) return onlyExit(Atomics.load(words, at + event + (node & 1)));
+    const told = words[at + seen];
     for (;;) {
       const number = Atomics.load(words, at + exits);
-      const last = Atomics.load(words, at + event + (number & 1));
+      const untold = (number - told) | 0;
+      const count = untold === 0 ? 0 : 1 + Math.max(0, untold - EXITS_KEPT);
+      const exit = Atomics.load(words, at + exitWord(told + count));
       if (Atomics.load(words, at + exits) !== number) continue;
-      const count = (number - words[at + seen]) | 0;
-      words[at + seen] = number;
-      return { count, last };
+      words[at + seen] = told + count;
+      return { exit, count, hasMore: count < untold };
     }
   }
 

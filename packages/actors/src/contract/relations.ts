@@ -18,7 +18,7 @@ export interface ExitNews {
 export interface DownEvent extends ExitNews {
   /** What `monitor` returned. */
   readonly monitor: number;
-  /** Exits since the last event of this monitor; the event names the last of them. */
+  /** 1, and one more for each exit before this that was not kept: a monitor keeps eleven. */
   readonly exits: number;
 }
 

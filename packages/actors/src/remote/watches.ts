@@ -105,11 +105,13 @@ export class Watches {
     if (peer.deputy === undefined) return;
     const { relations } = this.#thread;
     relations.sweep(peer.deputy);
-    for (let node = relations.takeNews(indexOfId(peer.deputy.low)); node !== 0;) {
+    const index = indexOfId(peer.deputy.low);
+    for (let node = relations.takeNews(index); node !== 0;) {
       const next = relations.nextNews(node);
       const news = relations.read(node, peer.deputy);
-      if (news !== undefined) this.#tell(peer, news.other, news.reason, news.incarnation);
-      node = next;
+      if (news?.hasMore === true) this.#tellExit(peer, news.other, news.reason, news.incarnation);
+      else if (news !== undefined) this.#tell(peer, news.other, news.reason, news.incarnation);
+      node = next || relations.takeNews(index);
     }
   }
 
@@ -154,10 +156,11 @@ export class Watches {
   }
 
   #tell(peer: Peer, own: IdWords, reason: ExitReason, incarnation: number): void {
-    if (!this.#thread.isAlive(own.low, own.high)) {
-      this.#tellEnd(peer, own, reason, incarnation);
-      return;
-    }
+    if (this.#thread.isAlive(own.low, own.high)) this.#tellExit(peer, own, reason, incarnation);
+    else this.#tellEnd(peer, own, reason, incarnation);
+  }
+
+  #tellExit(peer: Peer, own: IdWords, reason: ExitReason, incarnation: number): void {
     const watched = this.#watched.get(idKey(own.low, own.high));
     if (watched !== undefined) Object.assign(watched, { reason, incarnation });
     const actor = this.#border.idHere(own);

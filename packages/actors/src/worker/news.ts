@@ -103,7 +103,7 @@ export class NewsTurns {
       if (isTaken) outcome = this.#handle(node, id, index, program);
       if (isTaken && this.#isFoundByWatchdog()) left = 0;
       if (!isTaken || outcome.kind === 'waits') kept.push(node);
-      node = next;
+      node = next === 0 && isTaken ? relations.takeNews(index) : next;
     }
     for (const node of kept) relations.keepNews(index, node);
     if (outcome.kind === 'ends') {

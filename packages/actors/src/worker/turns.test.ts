@@ -1,73 +1,52 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
-import { ref } from '../kinds.js';
+import { ref, u32 } from '../kinds.js';
+import { ThreadBlock } from '../layouts.js';
 import { steppedSystem } from '../testing/index.js';
 
-const seen: string[] = [];
+const handled: number[] = [];
+let slowAt = 0;
+let onSlow: (() => void) | undefined;
 
-const Target = actor(import.meta.url, 'Target', {
+const Slow = actor(import.meta.url, 'Slow', {
   state: {},
-  messages: { note: {}, watch: { other: ref() } },
+  messages: { work: { n: u32 } },
   receive: {
-    note: () => void seen.push('note'),
-    watch: (self, { other }) => void self.monitor(other),
+    work: (_self, { n }) => {
+      if (handled.push(n) === slowAt) onSlow?.();
+    },
   },
-  down: () => void seen.push('down'),
 });
 
-const aim = { target: ref<typeof Target>() };
-const messages = { kill: aim, leave: aim };
-const Killer = actor(import.meta.url, 'Killer', {
-  state: { next: ref<typeof messages>() },
-  messages,
+const Sender = actor(import.meta.url, 'Sender', {
+  state: {},
+  messages: { send: { to: ref<typeof Slow>() } },
   receive: {
-    kill: (self, { target }) => {
-      if (self.state.next !== undefined) return self.state.next.tell.kill({ target });
-      self.exit(target, 'killed');
-      target.tell.note();
-    },
-    leave: (self, { target }) => {
-      target.tell.note();
-      self.stop();
+    send: (_self, { to }) => {
+      for (let n = 0; n < 10; n += 1) to?.tell.work({ n });
     },
   },
 });
 
 test.each([
-  ['as a hand-off', 0, 0], ['as the second hand-off', 1, 0], ['through the run queue', 0, 1],
-])('SCHEDULER-3: a message does not overtake a kill, %s', async (_how, between, others) => {
-  const system = steppedSystem({ behaviours: [Target, Killer] });
-  const last = system.spawn(0, Killer);
-  const first = between === 0 ? last : system.spawn(0, Killer, { next: last });
-  const other = system.spawn(0, Target);
-  // First turns take no short way.
-  for (let round = 0; round < 3; round++) {
-    const target = system.spawn(0, Target);
-    target.tell.note();
-    await system.settle();
-    seen.length = 0;
-    first.tell.kill({ target });
-    if (others === 1) other.tell.note();
-    await system.settle();
-    expect([seen.length, target.alive]).toEqual([others, false]);
-  }
-});
-
-test('SCHEDULER-3: who outlives a signal has its turn after it', async () => {
-  const system = steppedSystem({ behaviours: [Target, Killer] });
-  const [target, other] = [system.spawn(0, Target), system.spawn(0, Killer)];
-  target.tell.watch({ other });
+  [3, false, false], [3, false, true], [3, true, false], [3, true, true], [9, true, false],
+  [9, true, true],
+])('SCHEDULER-2: the watchdog ends a turn at %i; series %s, kill %s', async (at, ...how) => {
+  const [isSeries, isKilled] = how;
+  slowAt = at;
+  const system = steppedSystem({ behaviours: [Slow, Sender], workers: 1 });
+  const [slow, sender] = [system.spawn(0, Slow), system.spawn(0, Sender)];
   await system.settle();
-  seen.length = 0;
-  other.tell.leave({ target });
-  system.step(0);
-  expect(seen).toEqual(['down', 'note']);
-});
-
-test('ACTORS-S3: the reductions of a turn are an option', async () => {
-  const system = steppedSystem({ behaviours: [Target], reductions: 3 });
-  const target = system.spawn(0, Target);
+  const { words, mail } = system.workers[0].thread;
+  handled.length = 0;
+  onSlow = () => {
+    words[mail.threadBlock + ThreadBlock.word.isLookDue] = 1;
+    if (isKilled) system.exit(slow, 'killed');
+  };
+  if (isSeries) sender.tell.send({ to: slow });
+  else for (let n = 0; n < 10; n += 1) slow.tell.work({ n });
+  system.step(0, 2);
+  expect(handled).toHaveLength(at);
   await system.settle();
-  for (let n = 0; n < 5; n++) target.tell.note();
-  expect([system.step(0, 1), system.step(0, 1)]).toEqual([3, 2]);
+  expect(handled).toEqual([...Array(isKilled ? at : 10).keys()]);
 });

@@ -4,7 +4,8 @@ import type { Thread } from '@ganglion/runtime';
 import { describe, expect, it } from 'vitest';
 import type { ArenaMemory } from './contract.js';
 import {
-  createStressMemory, openStress, STRESS_RECORDS, STRESS_SLOTS, STRESS_THREADS,
+  createStressMemory, openStress, STRESS_CLASSES, STRESS_ELEMENT_WORDS, STRESS_RECORDS,
+  STRESS_SLOTS, STRESS_THREADS,
 } from './fixtures/stress-layout.js';
 import type { StressTask } from './fixtures/stress-layout.js';
 
@@ -220,6 +221,75 @@ describe('on real threads', () => {
       const counts = await Promise.all(threads.map((one) => one.counts));
       expect(counts).toEqual([undefined, undefined, undefined]);
       expect(slotsOf(memory, [0, 1, 2])).toEqual(numbers(STRESS_SLOTS));
+    }
+  });
+});
+
+/** A new thread can allocate each block once, when it has adopted those of the dead. */
+function expectWholeSlab(memory: ArenaMemory, dead: readonly number[]): void {
+  const heir = openStress(memory).slab.thread(STRESS_THREADS);
+  heir.openAdoption();
+  heir.recirculate();
+  for (const one of dead) heir.adopt(one, (block, generation) => heir.free(block, generation));
+  for (const [level, { sizeBytes, count }] of STRESS_CLASSES.entries()) {
+    const slots = numbers(count).map(() => heir.allocate(sizeBytes) - level * 2 ** 24);
+    expect(slots.toSorted((a, b) => a - b)).toEqual(numbers(count));
+    expect(heir.allocate(sizeBytes)).toBe(0);
+  }
+}
+
+describe('a slab on real threads', () => {
+  it('SLAB-1, -3: blocks that three threads cycle are one thread\'s at a time', async () => {
+    const memory = createStressMemory();
+    expect((await runAll('slab', 50_000, memory)).freed).toBeGreaterThanOrEqual(150_000);
+    expectWholeSlab(memory, []);
+  });
+
+  it('SLAB-2: of three threads that free one block, one succeeds', async () => {
+    const memory = createStressMemory();
+    expect(await runAll('frees', 200_000, memory)).toEqual({ made: 600_000, freed: 600_000 });
+    expectWholeSlab(memory, []);
+  });
+
+  it('SLAB-4: killed threads leave no block behind', { tags: 'long' }, async () => {
+    for (let round = 0; round < 3; round++) {
+      const memory = createStressMemory();
+      const { words, progress } = openStress(memory);
+      const threads = [0, 1, 2].map((index) => start({
+        kind: 'slab', index, turns: Infinity, seed: 10 * round + index, memory,
+      }));
+      for (const index of [0, 1, 2]) await reached(words, progress(index), 20 + 7 * round);
+      await Promise.all(threads.map((one) => one.terminate()));
+      const counts = await Promise.all(threads.map((one) => one.counts));
+      expect(counts).toEqual([undefined, undefined, undefined]);
+      expectWholeSlab(memory, [0, 1, 2]);
+    }
+  });
+});
+
+describe('a bounded array on real threads', () => {
+  it('BOUNDED-ARRAY-1, -2: two readers find every element written, up to the bound', async () => {
+    const memory = createStressMemory();
+    const { capacity } = openStress(memory).array;
+    const counts = await runAll('appends', capacity + 5, memory);
+    expect(counts).toEqual({ refused: 5, read: 2 * capacity });
+  });
+
+  it('BOUNDED-ARRAY-3: a killed owner leaves each element whole, once', { tags: 'long' }, async () => {
+    for (let round = 0; round < 6; round++) {
+      const memory = createStressMemory();
+      const { words, array, point, progress } = openStress(memory);
+      // It has no others to wait for.
+      Atomics.store(words, point('started'), STRESS_THREADS - 1);
+      const owner = start({ kind: 'removals', index: 0, turns: 2 ** 30, seed: round, memory });
+      await reached(words, progress(0), 1_000);
+      await Promise.all([owner.terminate(), owner.counts]);
+      array.settle();
+      const elements = Array.from({ length: array.length }, (_, at) =>
+        [...new Set(words.subarray(array.word(at), array.word(at) + STRESS_ELEMENT_WORDS))]);
+      expect([8, 9]).toContain(elements.length);
+      expect(elements.filter((marks) => marks.length > 1)).toEqual([]);
+      expect(new Set(elements.flat()).size).toBe(elements.length);
     }
   });
 });

@@ -6,6 +6,7 @@
  */
 import {
   createIndexQueue,
+  createReturnStacks,
   INDEX_NONE,
   indexQueueCapacity,
   indexQueueWords,
@@ -41,6 +42,7 @@ import { NewBlocks } from './new-blocks.js';
 import { compileSpawn } from './spawn.js';
 import type { IdWords } from './spawn.js';
 import type { ActorThread } from './thread.js';
+import { lookAfter } from './worker/look-after.js';
 import { Scheduler } from './worker/scheduler.js';
 
 const SIZES = {
@@ -95,7 +97,12 @@ function memoryOver(words: Int32Array): SystemMemory {
     node: SIZES.node,
     mailboxCapacity: SIZES.mailboxCapacity,
     blockCount: 8,
-    slots: { count: SIZES.slots, thread: dealt(words) },
+    slots: {
+      count: SIZES.slots,
+      thread: dealt(words),
+      isTaken: () => true,
+      holder: (slot: number) => Math.floor(slot / SLOTS_EACH),
+    },
     isWorker: (thread: number) => thread >= FIRST_WORKER_THREAD,
     heapWordOf: (index: number) => plan.sections.actorHeaps.word + index * HEAP_WORDS,
     indices: {
@@ -148,7 +155,7 @@ interface Worker {
   readonly tell: (value: number) => void;
 }
 
-/** A scheduler whose one behaviour notes what it is sent. */
+/** A scheduler whose one behaviour notes what it is sent; negative, what a death has lost. */
 function workerOver(words: Int32Array, index: number, note: (value: number) => void): Worker {
   const memory = memoryOver(words);
   const mail = new Mailboxes(memory, index, String);
@@ -167,7 +174,13 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
     buffers: { endOfActor: () => undefined },
     waits: { size: 0 },
     references: { isChecked: true },
-    letters: { tell: () => undefined, end: () => undefined },
+    letters: {
+      tell: () => undefined,
+      end(slot: number, cause: string): boolean {
+        if (cause === 'workerLost') note(-words[thread.payloadWord(slot)]);
+        return cause === 'workerLost';
+      },
+    },
     actorTimers: { forget: () => undefined, rearm: () => undefined, ended: () => undefined },
     finish: (slot: number) => mail.release(slot),
     payloadWord: (slot: number) => mail.slotBase + slot * (MessageSlot.size / 4) + PAYLOAD,
@@ -281,13 +294,30 @@ const scenario = (threads: Scenario['threads']): Scenario => ({
 
 const ACCEPTED = 1_000;
 
+const threadAt = (thread: number): number =>
+  plan.sections.threads.word + (thread * ThreadBlock.size) / 4;
+
+type Hand = (giver: Worker) => void;
+
+const shippedHand: Hand = ({ scheduler }) => scheduler.stealing.hand(ACTOR, OTHER);
+
+/** Stealing.hand, with the taker where that stores NONE. */
+const handWritingOwner: Hand = ({ mail: { words, blocks, notices } }) => {
+  const links = { link: blocks + word.handNext, strideWords: ActorBlock.size / 4 };
+  notices.enter(ACTOR);
+  Atomics.store(words, BLOCK + word.heir, OTHER);
+  Atomics.store(words, BLOCK + word.owner, OTHER);
+  createReturnStacks(words, links).push(threadAt(OTHER) + handed, ACTOR);
+  notices.leave();
+};
+
 /**
  * The owner hands its actor over while mail comes: so many messages from the main thread, from the
- * giver, from the taker before it has the actor and after. `after` is what the giver still does.
+ * giver, from the taker before it has the actor and after.
  */
 const handOver = (
   { main, giver, taker }: { readonly main: number; readonly giver: number; readonly taker: number },
-  after: (worker: Worker) => void = () => undefined,
+  hand: Hand = shippedHand,
 ): Scenario => ({
   wordCount: WORD_COUNT,
   setup(words) {
@@ -301,8 +331,7 @@ const handOver = (
       const worker = workerOver(words, OWNER, note);
       worker.tell(OWNER * 100 + 1);
       worker.mail.refill(BLOCK);
-      worker.scheduler.stealing.hand(ACTOR, OTHER);
-      after(worker);
+      hand(worker);
       for (let sent = OWNER * 100 + 2; sent < OWNER * 100 + 2 + giver; sent++)
         if (send(worker.mail, sent)) note(ACCEPTED + sent);
     },
@@ -327,6 +356,77 @@ const handOver = (
     expect(of(OTHER, handled)).toEqual(of(OTHER, accepted));
     expect(words[BLOCK + plain.localDebt] + words[BLOCK + word.remoteDebt]).toBe(0);
     expect([words[BLOCK + word.owner], words[BLOCK + word.heir]]).toEqual([OTHER, OTHER]);
+  },
+});
+
+/** The taker kills the actor while it is handed over. */
+const killInTransit = (hand: Hand): Scenario => ({
+  wordCount: WORD_COUNT,
+  setup,
+  mayRace: mayEnd,
+  threads: [
+    (words, { note }) => hand(workerOver(words, OWNER, note)),
+    (words, { note }) => {
+      const { mail, scheduler } = workerOver(words, OTHER, note);
+      mail.notices.signal(LOW, HIGH, Signal.killed);
+      scheduler.step(100);
+    },
+  ],
+  check({ words }) {
+    // The taker would make itself the owner of a free block, or of the next actor in it.
+    if (words[threadAt(OTHER) + handed] === ACTOR)
+      expect(words[BLOCK + word.phase], 'has ended in transit').toBe(Phase.running);
+    for (const thread of [OWNER, OTHER])
+      workerOver(words, thread, () => undefined).scheduler.step(100);
+    expect([words[BLOCK + word.phase], words[BLOCK + word.owner]]).toEqual([Phase.free, 0]);
+  },
+});
+
+/** What the control thread (Workers) and then the owner do after the death of a sender. */
+function mend({ thread, scheduler, mail: { words } }: Worker, dead: number): void {
+  const at = threadAt(dead);
+  const { sendActor, sendSlot } = ThreadBlock.word;
+  Atomics.store(words, at + ThreadBlock.word.dead, 1);
+  const doubt = { dead, lives: 1, actor: words[at + sendActor], slot: words[at + sendSlot] };
+  if (doubt.actor !== 0) expect(lookAfter(thread, scheduler, doubt)).toBe(true);
+}
+
+/**
+ * A worker sends and may die, while the main thread sends and the owner runs.
+ * @param fates gets what became of the message of a worker that died
+ */
+const dyingSender = (way: 'send' | 'tell', fates: Set<string>): Scenario => ({
+  wordCount: WORD_COUNT,
+  setup,
+  mayRace,
+  threads: [
+    sender(MAIN_THREAD, 1),
+    way === 'send'
+      ? sender(OTHER, 1)
+      : (words, { note }) => workerOver(words, OTHER, note).tell(OTHER * 100 + 1),
+    owner(1, 0),
+  ],
+  check({ words, notes, died }) {
+    // The main thread has no successor; an owner's is in worker/succession.explore.test.ts.
+    if (died[0] || died[2]) return;
+    const ends = [...notes[2]];
+    const worker = workerOver(words, OWNER, (value) => { ends.push(value); });
+    if (died[1]) mend(worker, OTHER);
+    worker.scheduler.step(100);
+    // The mailbox is still heard.
+    send(new Mailboxes(memoryOver(words), CONTROL_THREAD, String), CONTROL_THREAD * 100 + 1);
+    worker.scheduler.step(100);
+    const own = OTHER * 100 + 1;
+    const fate = ends.filter((value) => Math.abs(value) === own)
+      .map((value) => (value > 0 ? 'handled' : 'refused')).join() || 'unsent';
+    if (died[1]) fates.add(fate);
+    else expect(fate).toBe('handled');
+    expect(ends.filter((value) => Math.abs(value) !== own))
+      .toEqual([MAIN_THREAD * 100 + 1, CONTROL_THREAD * 100 + 1]);
+    // MAILBOX-6: no whole message is left, so one that is unsent had never been whole.
+    const slot = plan.sections.slots.word + (OTHER * SLOTS_EACH * MessageSlot.size) / 4;
+    expect(words[slot + MessageSlot.plain.toLow]).toBe(0);
+    expect(words[BLOCK + plain.localDebt] + words[BLOCK + word.remoteDebt]).toBe(0);
   },
 });
 
@@ -424,10 +524,32 @@ describe('mail between threads', { timeout: 60_000 }, () => {
   });
 
   it('catches a giver that still takes mail after it handed over (against ACTORS-O1)', () => {
-    const seeded = handOver({ main: 1, giver: 0, taker: 1 }, ({ mail }) => {
-      mail.take(BLOCK);
+    const seeded = handOver({ main: 1, giver: 0, taker: 1 }, (giver) => {
+      shippedHand(giver);
+      giver.mail.take(BLOCK);
     });
     expect(() => explore(seeded, { preemptions: 2 })).toThrow(/the check failed|threw/);
+  });
+
+  // Each order holds even so, by MAILBOX-2. But the plain look at `owner` (MAILBOX-4) then lets the
+  // taker at the local end with nothing that orders it after the giver.
+  it('ACTORS-P1: catches a giver that writes the new owner (against ACTORS-O1)', () => {
+    const seeded = handOver({ main: 0, giver: 0, taker: 1 }, handWritingOwner);
+    expect(() => explore(seeded, { preemptions: 1 }))
+      .toThrow(`threads 1 and 2 race for word ${BLOCK + plain.mailboxTail}`);
+  });
+
+  it('ACTORS-O1, -P1: an actor in transit is not ended, unless the giver writes the owner', () => {
+    expect(explore(killInTransit(shippedHand)).schedules).toBeGreaterThan(20);
+    expect(() => explore(killInTransit(handWritingOwner))).toThrow('has ended in transit');
+  });
+
+  it.each(['send', 'tell'] as const)('ACTORS-W1, -W4, -P1: a %s that dies at any access', (way) => {
+    const fates = new Set<string>();
+    const bounds = { preemptions: 1, deaths: 1 };
+    const { schedules } = explore(dyingSender(way, fates), bounds);
+    expect(schedules).toBeGreaterThan(1_000);
+    expect([...fates].toSorted()).toEqual(['handled', 'refused', 'unsent']);
   });
 
   it('NOTICE-4: a thread that sleeps has nothing to do', () => {
@@ -451,7 +573,7 @@ describe('mail between threads', { timeout: 60_000 }, () => {
           },
         ],
         check({ words }) {
-          const at = plan.sections.threads.word + (OWNER * ThreadBlock.size) / 4;
+          const at = threadAt(OWNER);
           const asleep = words[at + ThreadBlock.word.sleeping] === 1;
           slept += asleep ? 1 : 0;
           const work = words[at + ThreadBlock.word.readyStack] + words[at + ThreadBlock.word.inbox];

@@ -176,6 +176,65 @@ describe('ACTORS-S2', () => {
   });
 });
 
+/** A word of each worker's block. */
+const wordOfEach = ({ workers }: SteppedSystem, word: number): number[] =>
+  workers.map(({ thread }) => thread.words[thread.mail.threadBlock + word]);
+
+/** Workers that have so many runnable actors, and have said so. */
+function loaded(counts: readonly number[]): SteppedSystem {
+  const stepped = steppedSystem({ behaviours: [Mobile], workers: counts.length });
+  for (const [worker, count] of counts.entries()) {
+    for (let n = 0; n < count; n++) stepped.spawn(worker, Mobile).tell.add();
+    stepped.step(worker, 0);
+    stepped.workers[worker].scheduler.stealing.share(0);
+  }
+  return stepped;
+}
+
+describe('ACTORS-S2: a thief', () => {
+  test.each([
+    { counts: [0, 3, 9, 5, 2], drawn: 1, asked: [1] },
+    { counts: [0, 3, 9, 5, 2], drawn: 3, asked: [3] },
+    { counts: [0, 3, 9, 5, 2], drawn: 4, asked: [2] },
+    { counts: [9, 3, 4, 2, 5], drawn: 0, asked: [4] },
+    { counts: [0, 2, 2, 2, 2], drawn: 1, asked: [] },
+  ])('asks at random, else the longest: of $counts, with $drawn drawn, $asked', (given) => {
+    const { counts, drawn, asked } = given;
+    const stepped = loaded(counts);
+    const [{ thread, scheduler }] = stepped.workers;
+    Object.assign(thread, { random: { float: () => (drawn + 0.5) / counts.length } });
+    scheduler.stealing.ask(1_000);
+    const requests = wordOfEach(stepped, STEAL_REQUEST);
+    expect([...counts.keys()].filter((worker) => requests[worker] !== 0)).toEqual(asked);
+  });
+
+  test('asks again 50 µs after its last steal', () => {
+    const stepped = loaded([20, 0]);
+    const { thread, scheduler } = stepped.workers[1];
+    steal(stepped, 1_000);
+    expect(stepped.step(1)).toBe(9);
+    scheduler.stealing.ask(1_000.049);
+    expect(wordOfEach(stepped, STEAL_REQUEST)).toEqual([0, 0]);
+    scheduler.stealing.ask(1_000.051);
+    expect(wordOfEach(stepped, STEAL_REQUEST)).toEqual([thread.index, 0]);
+  });
+
+  test.each([
+    { count: 9, given: 4, asleep: [0, 1, 0] },
+    { count: 3, given: 0, asleep: [0, 1, 1] },
+  ])('is answered, and woken if it is given any: $given', ({ count, given, asleep }) => {
+    const stepped = loaded([count, 0, 0]);
+    const { sleeping } = ThreadBlock.word;
+    stepped.workers[2].scheduler.stealing.ask(1_000);
+    expect(wordOfEach(stepped, STEAL_REQUEST)).toEqual([stepped.workers[2].thread.index, 0, 0]);
+    for (const { thread } of stepped.workers.slice(1))
+      thread.words[thread.mail.threadBlock + sleeping] = 1;
+    stepped.step(0, 1);
+    expect(wordOfEach(stepped, STEAL_REQUEST)).toEqual([0, 0, 0]);
+    expect([wordOfEach(stepped, sleeping), stepped.step(2)]).toEqual([asleep, given]);
+  });
+});
+
 test('the state, the mail and the signals of an actor move with it', async () => {
   const stepped = system();
   const mobiles = Array.from({ length: 8 }, (_, count) => stepped.spawn(0, Mobile, { count }));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
-import { ref, u32 } from '../kinds.js';
+import { ref, u32, value } from '../kinds.js';
 import { ThreadBlock } from '../layouts.js';
 import { steppedSystem } from '../testing/index.js';
 
@@ -49,4 +49,20 @@ test.each([
   expect(handled).toHaveLength(at);
   await system.settle();
   expect(handled).toEqual([...Array(isKilled ? at : 10).keys()]);
+});
+
+const Reader = actor(import.meta.url, 'Reader', {
+  state: {},
+  messages: { read: value<Uint8Array>() },
+  receive: { read: () => undefined },
+});
+
+test.each([
+  [20_479, 100], [20_480, 96], [101_376, 20],
+])('ACTORS-S3: at 1 + %i bytes ÷ 1,024 a message, a turn has %i', (payloadBytes, count) => {
+  const system = steppedSystem({ behaviours: [Reader], workers: 1 });
+  const reader = system.spawn(0, Reader);
+  const headBytes = system.main.codec.encode(new Uint8Array(payloadBytes)).length - payloadBytes;
+  for (let n = 0; n < count + 5; n++) reader.tell.read(new Uint8Array(payloadBytes - headBytes));
+  expect([system.step(0, 1), system.step(0, 1)]).toEqual([count, 5]);
 });

@@ -80,6 +80,18 @@ const strategies: readonly Rule[] = [
       'shutdown c', 'c shutdown', 'terminateChild c: ok', 'b crashed', 'restart b', 'restart c',
     ],
   },
+  ...[oneForAll, restForOne].map(({ strategy }) => ({
+    rule: `${strategy}: an exit that calls for no restart stops no sibling, and does not count`,
+    plan: { strategy, maxRestarts: 0, children: [actorChild('n', temporary), actorChild('a')] },
+    steps: ['n crashed', 'which'],
+    log: ['n crashed', 'release n', 'a running'],
+  })),
+  {
+    rule: 'restarts count within the period only',
+    plan: { maxRestarts: 1, withinMs: 1_000, children: abc.slice(0, 1) },
+    steps: ['a crashed', 'wait 1001', 'clear', 'a crashed', 'wait 999', 'a crashed'],
+    log: ['a crashed', 'restart a', 'a crashed', 'escalation', 'release a'],
+  },
   {
     rule: 'a group restart counts once',
     plan: { ...oneForAll, maxRestarts: 1, children: abc.slice(0, 2) },
@@ -339,6 +351,12 @@ const simpleOneForOne: readonly Rule[] = [
       'stopped'],
   },
   {
+    rule: 'simpleOneForOne: the shutdown times of all children run together',
+    plan: simple,
+    steps: ['startInstance & startInstance', 'deaf 1 & deaf 2', 'stop', 'clear', 'wait 5000'],
+    log: ['kill 1', '1 killed', 'kill 2', '2 killed', 'release 1', 'release 2', 'stopped'],
+  },
+  {
     rule: 'simpleOneForOne: has no restartChild, deleteChild, or startChild with a specification',
     plan: simple,
     steps: ['restartChild 1', 'deleteChild 1', 'startChild x'],
@@ -469,6 +487,12 @@ const calls: readonly Rule[] = [
     log: ['t normal', 'release t', 'place t', 'restartChild t: t'],
   },
   {
+    rule: 'restartChild, deleteChild: a temporary child that has ended is unknown',
+    plan: { children: [actorChild('n', temporary)] },
+    steps: ['n normal', 'clear', 'restartChild n', 'deleteChild n'],
+    log: ['restartChild n: ACTORS_CHILD_UNKNOWN', 'deleteChild n: ACTORS_CHILD_UNKNOWN'],
+  },
+  {
     rule: 'deleteChild: ends the child for good; its id is free',
     plan: { children: abc.slice(0, 1) },
     steps: ['terminateChild a', 'deleteChild a', 'which', 'startChild a'],
@@ -522,6 +546,12 @@ const supervisorsAsChildren: readonly Rule[] = [
     ],
   },
   {
+    rule: 'a supervisor that gives up counts for its own, which gives up in turn',
+    plan: { ...nested({ maxRestarts: 0, children: abc.slice(0, 1) }), maxRestarts: 1 },
+    steps: ['a crashed', 'clear', 'a crashed'],
+    log: ['a crashed', 'escalation', 'escalation', 'release a'],
+  },
+  {
     rule: 'a supervisor that was terminated and started gives up as before',
     plan: nested({ maxRestarts: 0, children: abc.slice(0, 1) }),
     steps: ['terminateChild g', 'restartChild g', 'a crashed', 'which'],
@@ -569,6 +599,15 @@ const automaticShutdown: readonly Rule[] = [
       't shutdown', 'release t', 'a running, s running, t down',
       's normal', 'release s', 'shutdown a', 'a shutdown', 'release a',
     ],
+  },
+  {
+    rule: 'a child that is not significant ends nothing; a significant temporary one does',
+    plan: {
+      ...anySignificant,
+      children: [actorChild('t', transient), actorChild('n', { ...signal, ...temporary })],
+    },
+    steps: ['t normal', 'clear', 'which', 'n normal', 'which'],
+    log: ['t down, n running', 'n normal', 'release n', 'which: ACTORS_SUPERVISOR_DOWN'],
   },
   {
     rule: 'never: ends of children end nothing',

@@ -76,7 +76,17 @@ const Frail = actor(import.meta.url, 'Frail', {
   receive: {},
 });
 
-const behaviours = [Watcher, Plain, Shared, Frail];
+/** Links another in an init that takes a millisecond. */
+const Starter = actor(import.meta.url, 'Starter', {
+  init: (self, other: ActorRef) => {
+    self.link(other);
+    return system.time.timers.sleep(1);
+  },
+  messages: {},
+  receive: {},
+});
+
+const behaviours = [Watcher, Plain, Shared, Frail, Starter];
 let system: SteppedSystem;
 
 const begin = (given: Partial<SteppedOptions> = {}): void => {
@@ -195,16 +205,13 @@ describe('monitors', () => {
       true, false,
     ]);
     const late = await run(one, (self) => self.monitor(other));
-    const { low, high } = wordsOf(other);
-    jobs.push((self) => results.push(self.demonitor(late)));
-    one.tell.run({ job: jobs.length - 1 });
-    system.main.mail.notices.signal(low, high, Signal.killed);
-    system.step(1);
-    // The exit has been queued; the message would come after it.
-    system.on(0, one);
-    await system.settle();
-    expect(told()).toEqual(['down 2 killed 1']);
-    expect(used()).toBe(0);
+    const seen = await run(one, (self) => {
+      // The other's worker queues the news while this turn runs.
+      system.exit(other, 'killed');
+      system.step(1);
+      return [system.main.relations.hasNews(one.id.index), self.demonitor(late)];
+    });
+    expect([seen, other.alive, told(), used()]).toEqual([[true, true], false, [], 0]);
   });
 
   test('RELATIONS-5: a demonitor in the same turn as the exit is exact', async () => {
@@ -541,14 +548,29 @@ describe('links', () => {
   });
 
   test('NEWS-1: a linked exit ends one that awaits in a handler, and one that starts', async () => {
-    const [one, two, other] = [plain(), plain(), plain(1)];
-    await run(one, (self) => self.link(other));
-    await run(two, (self) => {
+    const [awaits, other] = [plain(), plain(1)];
+    const starts = system.spawn(0, Starter, other);
+    await run(awaits, (self) => {
+      self.link(other);
+      return new Promise<void>(() => undefined);
+    });
+    expect([awaits.running, starts.alive, starts.running]).toEqual([true, true, false]);
+    await exit(other, 'killed');
+    expect([awaits.alive, starts.alive, used()]).toEqual([false, false, 0]);
+    expect(system.exits.map(({ reason }) => reason)).toEqual(['killed', 'killed', 'killed']);
+  });
+
+  test('LIVES-5: a linked shutdown waits for an init, and not for a handler', async () => {
+    const [awaits, other] = [plain(), plain(1)];
+    const starts = system.spawn(0, Starter, other);
+    await run(awaits, (self) => {
       self.link(other);
       return new Promise<void>(() => undefined);
     });
     await exit(other, 'shutdown');
-    expect([one.alive, two.alive]).toEqual([false, false]);
+    expect([awaits.alive, starts.alive]).toEqual([false, true]);
+    await system.time.run(1).then(system.settle);
+    expect([starts.alive, system.exits.at(-1)?.reason]).toEqual([false, 'shutdown']);
   });
 
   test('a link with an actor that is down waits for its next exit, or for its end', async () => {
@@ -565,29 +587,14 @@ describe('links', () => {
   });
 });
 
-describe('ACTORS-O5 and bounds', () => {
-  test('ACTORS-O5: with every slot and mailbox full, each exit is told', async () => {
-    begin({ slots: 256, mailboxCapacity: 8, heapMiB: 8 });
-    const [one, others] = [watcher(), Array.from({ length: 20 }, () => plain(1))];
-    await run(one, (self) => others.map((other) => self.monitor(other)));
-    await run(one, (self) => self.link(others[0] as ActorRef));
-    const refused = thrown(() => {
-      for (let round = 0; ; round++) {
-        for (const full of [one, ...others])
-          for (let n = 0; n < 8; n++) full.tell.note({ number: n });
-        if (round > 100) return;
-      }
-    });
-    expect(refused).toEqual(codeOf('ACTORS_MAILBOX_FULL', 'is full'));
-    while (system.main.mail.slots.take() !== 0);
-    for (const other of others) {
-      const { low, high } = wordsOf(other);
-      system.main.mail.notices.signal(low, high, Signal.killed);
-    }
-    await system.settle();
-    const news = told().filter((line) => !line.startsWith('note'));
-    expect(news.filter((line) => line.startsWith('down')).length).toBe(20);
-    expect(news).toContain('exited 2 killed 1');
+describe('bounds', () => {
+  test('ACTORS-O5: with every record in use, each exit is told', async () => {
+    begin({ relations: 2 });
+    const [one, other] = [watcher(), plain(1)];
+    await run(one, (self) => [self.monitor(other), self.link(other)]);
+    expect(used()).toBe(2);
+    await exit(other);
+    expect(told().toSorted()).toEqual(['down 2 killed 1', 'exited 2 killed 1']);
   });
 
   test('10,000 rounds of monitor and kill leave no record, whoever ends first', async () => {

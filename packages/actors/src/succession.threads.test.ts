@@ -1,5 +1,7 @@
 /** @module-tag long */
-import { child, createActorSystem, supervisor, template } from '@ganglion/actors';
+import {
+  actorSystemDefaults, child, createActorSystem, supervisor, template,
+} from '@ganglion/actors';
 import type { ActorSystem, SystemEvent } from '@ganglion/actors';
 import { nodeClock } from '@ganglion/runtime';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -126,9 +128,11 @@ describe('a worker that dies', () => {
     expect(await dying).toMatchObject({ code: 'ACTORS_RESTARTED' });
   });
 
-  test('ACTORS-W2: ten deaths, 10,000 children on the worker: the tree stands', {
+  test('ACTORS-W2: 10,000 children on a worker, one stuck, nine more kills: the tree stands', {
+    timeout: 60_000,
   }, async () => {
-    await start(LONG_MS);
+    // Not the short limit: a stall among so many starts would be an eleventh death.
+    await start(actorSystemDefaults.turnLimitMs);
     const tree = await system.supervise('Tree', supervisor({
       children: [
         child('killer', Killer, undefined, { worker: 0 }),
@@ -144,13 +148,17 @@ describe('a worker that dies', () => {
     );
     const killer = tree.ref('killer');
     for (let kill = 0; kill < 10; kill++) {
-      const dying = killer.ask.exit({ timeoutMs: LONG_MS });
+      const dying = killer.ask[kill === 0 ? 'spin' : 'exit']({ timeoutMs: LONG_MS });
       await expect(dying).rejects.toMatchObject({ code: 'ACTORS_RESTARTED' });
     }
     const counts = await Promise.all(
       tallies.map((tally) => tally.ask.get({ timeoutMs: LONG_MS })),
     );
     expect(counts).toEqual(tallies.map((_, count) => count));
+    expect(tallies.filter(({ incarnation }) => incarnation !== 1)).toHaveLength(0);
+    expect([await killer.ask.count({ timeoutMs: LONG_MS }), killer.incarnation]).toEqual([0, 11]);
+    await expect.poll(() => kinds('restart')).toMatchObject(Array.from({ length: 10 }, (_, kill) =>
+      ({ child: 'Tree/killer', reason: kill === 0 ? 'stuck' : 'crashed' })));
     expect(kinds('escalation')).toEqual([]);
     expect(kinds('workerLost').length).toBe(10);
   });

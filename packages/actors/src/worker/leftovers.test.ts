@@ -42,11 +42,15 @@ const Cell = actor(import.meta.url, 'Cell', {
 const told: string[] = [];
 let foreign: ActorRef | undefined;
 
-test.each([0, 1])('LIVES-4: a handler that is over writes no state (fails: %i)', async (fails) => {
+test.each([
+  { fails: 0, reason: 'normal', text: '' },
+  { fails: 1, reason: 'crashed', text: 'as told' },
+])('LIVES-4: a handler that is over writes no state ($reason)', async ({ fails, ...exit }) => {
   const system = steppedSystem({ behaviours: [Cell], workers: 1, maxActors: 1 });
   system.spawn(0, Cell).tell.leave({ fails });
   await system.settle();
   const stranger = system.spawn(0, Cell, { n: 5 });
+  expect(system.exits).toEqual([{ index: stranger.id.index, ...exit }]);
   await system.settle();
   later();
   const asked = stranger.ask.get();

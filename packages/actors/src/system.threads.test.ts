@@ -78,9 +78,20 @@ afterEach(async () => {
 });
 
 /** What a program among the fixtures prints. */
-async function runProgram(path: string): Promise<string> {
+async function runProgram(
+  path: string, args: readonly string[] = [], flags: readonly string[] = [],
+): Promise<string> {
   const program = fileURLToPath(new URL(path, import.meta.url));
-  return (await promisify(execFile)(process.execPath, [program])).stdout;
+  return (await promisify(execFile)(process.execPath, [...flags, program, ...args])).stdout;
+}
+
+/**
+ * Without V8's memory reducer, which compacts each thread's heap 8 to 25 s after its start and then
+ * rests: 300 ms of CPU in all, beside 4 ms in each second.
+ */
+async function runIdle(...args: string[]): Promise<Record<string, unknown>> {
+  const printed = await runProgram('../dist/fixtures/idle.js', args, ['--no-memory-reducer']);
+  return JSON.parse(printed) as Record<string, unknown>;
 }
 
 /** What happened, but for turns that a busy machine made long. */
@@ -185,7 +196,9 @@ describe('tell and ask', () => {
 
   test('ACTORS_MAIN_MODULE_IMPORTED (ACTORS-T4): the cause comes with its remedy', async () => {
     expect(await runProgram('../dist/fixtures/main-module.js')).toContain(
-      'createActorSystem was called on a worker',
+      'createActorSystem was called on a worker: the main module exports a behaviour, ' +
+        'so workers import it. Move behaviours to modules of their own, ' +
+        'or create the system only if worker_threads.isMainThread',
     );
   });
 });
@@ -504,29 +517,26 @@ describe('failures under load', { tags: 'long' }, () => {
 });
 
 describe('stop', () => {
-  test('ends the trees in reverse order and fails what waits', async () => {
+  test('SUPERVISION-1: ends the trees in reverse order and fails what waits', async () => {
     const system = await start();
     const journal = system.spawn(Journal);
-    await system.supervise(
-      'One',
-      supervisor({
-        children: [
-          child('a', Member, { name: 'a', journal }),
-          child('b', Member, { name: 'b', journal }),
-        ],
-      }),
-    );
-    const two = await system.supervise(
-      'Two',
-      supervisor({ children: [child('c', Member, { name: 'c', journal })] }),
-    );
-    const waiting = two.ref('c', Member).ask.wait();
-    const reading = journal.ask.read();
-    await reading;
+    const ends: string[] = [];
+    const waiting: Promise<unknown>[] = [];
+    for (const [id, names] of [['One', ['a', 'b']], ['Two', ['c', 'd']]] as const) {
+      // On one worker, whose replies come in order: an ask in hand fails when its actor exits.
+      const children = names.map((name) => child(name, Member, { name, journal }, { worker: 1 }));
+      const tree = await system.supervise(id, supervisor({ children }));
+      for (const name of names) {
+        const member = tree.ref(name, Member);
+        const asked = member.ask.wait({ timeoutMs: 30_000 });
+        waiting.push(asked.catch(({ code }: { code: string }) => ends.push(`${name} ${code}`)));
+        await expect.poll(() => system.inspectActor(member).mailbox).toBe(0);
+      }
+    }
     const stopped = system.stop();
     expect(system.stop()).toBe(stopped);
-    await expect(waiting).rejects.toThrow(codeOf('ACTORS_EXITED'));
-    await stopped;
+    await Promise.all([stopped, ...waiting]);
+    expect(ends).toEqual(['d', 'c', 'b', 'a'].map((name) => `${name} ACTORS_EXITED`));
     expect(() => system.spawn(Counter)).toThrow(codeOf('ACTORS_SYSTEM_STOPPED'));
     await expect(system.supervise('Three', supervisor({ children: [] }))).rejects.toThrow(
       codeOf('ACTORS_SYSTEM_STOPPED'),
@@ -559,12 +569,15 @@ describe('stop', () => {
     const text = 'a turn took longer than 800 ms';
     expect(happened()).toEqual([{ kind: 'workerLost', worker: 1, text }]);
   });
+});
 
-  test('ACTORS-T2: an idle system with far timers takes less than 1 % of a CPU', async () => {
-    const { share, idle, asked } =
-      JSON.parse(await runProgram('../dist/fixtures/idle.js')) as Record<string, unknown>;
-    expect(share).toBeLessThan(0.01);
-    // Counted: none without work, and one for what came.
-    expect({ idle, asked }).toEqual({ idle: [0, 0], asked: [0, 1] });
+describe('ACTORS-T2: an idle system with far timers', () => {
+  test('takes less than 1 % of a CPU for 10 s', { tags: 'long', timeout: 60_000 }, async () => {
+    expect((await runIdle('10000')).share).toBeLessThan(0.01);
+  });
+
+  test('wakes no worker without work, and one for what comes', async () => {
+    // With this limit of turns the watchdog wakes nobody meanwhile (WATCHDOG-2).
+    expect(await runIdle('1000', '600000')).toMatchObject({ idle: [0, 0], asked: [0, 1] });
   });
 });

@@ -544,6 +544,21 @@ describe('stop', () => {
     await expect(journal.ask.read()).rejects.toThrow(codeOf('ACTORS_SYSTEM_STOPPED'));
   });
 
+  test('ASK-1: a reply that has come is given, also to a main thread that was busy', async () => {
+    const system = await start();
+    // This goes on within a message of the control thread, whose next ones then come first.
+    const tree = await system.supervise('Last', supervisor({ children: [child('a', Counter)] }));
+    const counter = tree.ref('a');
+    const asked = counter.ask.get({ timeoutMs: 30_000 });
+    counter.tell.stop();
+    while (counter.incarnation === 1);
+    const stopped = system.stop();
+    // The stall in which the other threads end. The outcome is the same if they take longer.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+    expect(await asked).toBe(0);
+    await stopped;
+  });
+
   test('ends a start that is pending', async () => {
     const system = await start();
     const spec = supervisor({ children: [child('a', Sleeper)] });

@@ -307,6 +307,8 @@ class MainSystem implements ActorSystem {
   #end(text: string): void {
     if (this.#state === 'stopped') return;
     this.#state = 'stopped';
+    // The port may be heard before the wake-up for replies that came earlier.
+    drainInbox(this.#thread);
     endEverybody(this.#thread.memory);
     const error = (): ActorsError => new ActorsError('ACTORS_SYSTEM_STOPPED', text);
     this.#thread.asks.failAll(error);

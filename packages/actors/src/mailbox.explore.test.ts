@@ -411,6 +411,8 @@ const dyingSender = (way: 'send' | 'tell', fates: Set<string>): Scenario => ({
     if (died[0] || died[2]) return;
     const ends = [...notes[2]];
     const worker = workerOver(words, OWNER, (value) => { ends.push(value); });
+    let stacked = words[BLOCK + word.remoteStack];
+    while (stacked !== 0 && stacked !== OTHER * SLOTS_EACH) stacked = words[linkOf(stacked)];
     if (died[1]) mend(worker, OTHER);
     worker.scheduler.step(100);
     // The mailbox is still heard.
@@ -420,7 +422,7 @@ const dyingSender = (way: 'send' | 'tell', fates: Set<string>): Scenario => ({
     const fate = ends.filter((value) => Math.abs(value) === own)
       .map((value) => (value > 0 ? 'handled' : 'refused')).join() || 'unsent';
     if (died[1]) fates.add(fate);
-    else expect(fate).toBe('handled');
+    if (!died[1] || stacked !== 0) expect(fate).toBe('handled');
     expect(ends.filter((value) => Math.abs(value) !== own))
       .toEqual([MAIN_THREAD * 100 + 1, CONTROL_THREAD * 100 + 1]);
     // MAILBOX-6: no whole message is left, so one that is unsent had never been whole.

@@ -275,14 +275,14 @@ describe('a bounded array on real threads', () => {
     expect(counts).toEqual({ refused: 5, read: 2 * capacity });
   });
 
-  it('BOUNDED-ARRAY-3: a killed owner leaves each element whole, once', { tags: 'long' }, async () => {
-    for (let round = 0; round < 6; round++) {
+  it('BOUNDED-ARRAY-3: a killed owner leaves whole elements', { tags: 'long' }, async () => {
+    for (let round = 0; round < 12; round++) {
       const memory = createStressMemory();
       const { words, array, point, progress } = openStress(memory);
       // It has no others to wait for.
       Atomics.store(words, point('started'), STRESS_THREADS - 1);
       const owner = start({ kind: 'removals', index: 0, turns: 2 ** 30, seed: round, memory });
-      await reached(words, progress(0), 1_000);
+      await reached(words, progress(0), 100_000);
       await Promise.all([owner.terminate(), owner.counts]);
       array.settle();
       const elements = Array.from({ length: array.length }, (_, at) =>

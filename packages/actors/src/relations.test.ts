@@ -140,6 +140,21 @@ const plain = (worker = 0): ActorRef<typeof Plain> => system.spawn(worker, Plain
 const codeOf = (code: string, text: string): unknown =>
   expect.objectContaining({ code, message: expect.stringContaining(text) });
 
+/** Signals to a monitored actor, all of which it handles before its watcher runs. */
+async function behindItsBack(signals: readonly number[]): Promise<ActorRef> {
+  const [one, other] = [watcher(), supervised(Plain, 1)];
+  await system.settle();
+  await run(one, (self) => self.monitor(other));
+  const { low, high } = wordsOf(other);
+  for (const bits of signals) {
+    system.main.mail.notices.signal(low, high, bits);
+    system.step(1);
+  }
+  one.tell.note({ number: 1 });
+  await system.settle();
+  return other;
+}
+
 /** What a job throws. */
 function thrown(job: () => unknown): unknown {
   try {
@@ -366,21 +381,6 @@ describe('restarts', () => {
       false, false, 0,
     ]);
   });
-
-  /** Signals to a monitored actor, all of which it handles before its watcher runs. */
-  async function behindItsBack(signals: readonly number[]): Promise<ActorRef> {
-    const [one, other] = [watcher(), supervised(Plain, 1)];
-    await system.settle();
-    await run(one, (self) => self.monitor(other));
-    const { low, high } = wordsOf(other);
-    for (const bits of signals) {
-      system.main.mail.notices.signal(low, high, bits);
-      system.step(1);
-    }
-    one.tell.note({ number: 1 });
-    await system.settle();
-    return other;
-  }
 
   test('RELATIONS-2: each exit before the watcher ran is an event, before its mail', async () => {
     const { killed, start, shutdown, normal, end } = Signal;

@@ -78,19 +78,13 @@ afterEach(async () => {
 });
 
 /** What a program among the fixtures prints. */
-async function runProgram(
-  path: string, args: readonly string[] = [], flags: readonly string[] = [],
-): Promise<string> {
+async function runProgram(path: string, args: readonly string[] = []): Promise<string> {
   const program = fileURLToPath(new URL(path, import.meta.url));
-  return (await promisify(execFile)(process.execPath, [...flags, program, ...args])).stdout;
+  return (await promisify(execFile)(process.execPath, [program, ...args])).stdout;
 }
 
-/**
- * Without V8's memory reducer, which compacts each thread's heap 8 to 25 s after its start and then
- * rests: 300 ms of CPU in all, beside 4 ms in each second.
- */
-async function runIdle(...args: string[]): Promise<Record<string, unknown>> {
-  const printed = await runProgram('../dist/fixtures/idle.js', args, ['--no-memory-reducer']);
+async function runIdle(afterMs: number, measuredMs: number): Promise<Record<string, unknown>> {
+  const printed = await runProgram('../dist/fixtures/idle.js', [afterMs, measuredMs].map(String));
   return JSON.parse(printed) as Record<string, unknown>;
 }
 
@@ -587,12 +581,14 @@ describe('stop', () => {
 });
 
 describe('ACTORS-T2: an idle system with far timers', () => {
-  test('takes less than 1 % of a CPU for 10 s', { tags: 'long', timeout: 60_000 }, async () => {
-    expect((await runIdle('10000')).share).toBeLessThan(0.01);
+  // Once, 8 to 25 s after the last work, V8 compacts each thread's heap: 50 ms of CPU for each.
+  test('takes less than 1 % of a CPU for 10 s', { tags: 'long', timeout: 90_000 }, async () => {
+    expect((await runIdle(40_000, 10_000)).share).toBeLessThan(0.01);
   });
 
-  test('wakes no worker without work, and one for what comes', async () => {
-    // With this limit of turns the watchdog wakes nobody meanwhile (WATCHDOG-2).
-    expect(await runIdle('1000', '600000')).toMatchObject({ idle: [0, 0], asked: [0, 1] });
+  test('does so at once, wakes no worker without work, and one for what comes', async () => {
+    const { share, idle, asked } = await runIdle(500, 3_000);
+    expect(share).toBeLessThan(0.01);
+    expect({ idle, asked }).toEqual({ idle: [0, 0], asked: [0, 1] });
   });
 });

@@ -6,7 +6,9 @@ import { countDeadLetters } from '../dead-letters.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { ref, reply, u32, value } from '../kinds.js';
 import { Notices } from '../notices.js';
+import { Signal } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
+import { imageOf, placeActor } from '../spawn.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
@@ -118,6 +120,24 @@ test('BOND-2: each start that links and fails is heard of once', async () => {
     await pass(nodes, 1_000, 100);
   }
   expect(await settled(nodes, other.ask.heard())).toEqual(Array(4).fill('exited crashed'));
+});
+
+test('WATCH-1: each exit that came before the control thread looked is told', async () => {
+  const { nodes, a, b } = cluster();
+  const placement = { thread: b.workers[0].thread.index, isPinned: false };
+  const { low, high } =
+    placeActor(b.main, imageOf(b.main, Brief, undefined), { placement, restartType: 1, parent: 0 });
+  b.main.names.register('x', b.main.makeRef(low, high));
+  const [witness, other] = [a.spawn(0, Witness), a.actorOn('b', 'x', Brief)];
+  witness.tell.monitor({ other });
+  await nodes.settle();
+  for (const bits of [Signal.killed, Signal.start, Signal.shutdown, Signal.end]) {
+    b.main.mail.notices.signal(low, high, bits);
+    b.step(0);
+  }
+  await nodes.settle();
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['down killed', 'down shutdown']);
+  expect(other.alive).toBe(false);
 });
 
 test('BOND-2: an exit breaks no link that was made after it', async () => {

@@ -3,7 +3,7 @@
  * linked exit does to an actor without `exited`.
  *
  * NEWS-1 (SCHEDULER-3): news that are there are handled before messages. They wait while the actor
- *   starts, or awaits in a handler; a linked exit that it does not handle waits for nothing, nor
+ *   starts, or awaits in a handler; a linked exit that it does not handle does not (LIVES-5), nor
  *   do news of a relation that it has ended: they only hold a record.
  * NEWS-2: a handler is a turn of its actor. What it throws is the actor's exit, and it is
  *   synchronous: a promise is an error.

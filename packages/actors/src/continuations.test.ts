@@ -28,16 +28,25 @@ const Writer = actor(import.meta.url, 'Writer', {
     await tellLater(given.to, 2);
     return given;
   },
-  messages: { awaiting: { n: u32 }, stepping: { n: u32 }, leaving: { n: u32 } },
+  messages: { awaiting: { n: u32 }, stepping: { n: u32 }, leaving: { n: u32 }, closing: {} },
   receive: {
     awaiting: async ({ state }, { n }) => {
       await tellLater(state.to, n);
       state.to.tell.take({ n: n + 1 });
     },
     async *stepping({ state }, { n }) {
-      await tellLater(state.to, n);
+      const first = tellLater(state.to, n);
       yield;
+      await first;
       await tellLater(state.to, n + 1);
+    },
+    async *closing(self) {
+      try {
+        self.exit(self.ref, 'shutdown');
+        yield;
+      } finally {
+        letters.push('closed');
+      }
     },
     leaving: async ({ state }, { n }) => void tellLater(state.to, n),
   },
@@ -81,7 +90,15 @@ test.each([false, true])(
   },
 );
 
-test('CONTINUATION-2: handlers share the hooks, which go with the last', async () => {
+test('after an init nobody is the sender', () => {
+  const system = steppedSystem({ behaviours: [Dropper, Writer] });
+  system.spawn(0, Writer, { name: 'a', to: system.spawn(1, Dropper) });
+  system.step(0);
+  expect(system.workers[0].thread.mail.stamp.fromLow).toBe(0);
+  return system.settle();
+});
+
+test('CONTINUATION-2: the hooks are shared, and go with the last handler or its exit', async () => {
   const { createHook } = promiseHooks;
   const counts: number[] = [];
   let count = 0;
@@ -95,7 +112,8 @@ test('CONTINUATION-2: handlers share the hooks, which go with the last', async (
   });
   const { writer, lettersAtEnd } = stage();
   for (const name of ['a', 'b']) writer(name).tell.awaiting({ n: 1 });
-  await lettersAtEnd();
+  writer('c').tell.closing();
+  expect(await lettersAtEnd()).toContain('closed');
   spy.mockRestore();
   expect([Math.max(...counts), count]).toEqual([1, 0]);
 });

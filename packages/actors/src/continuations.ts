@@ -2,13 +2,14 @@
  * The sender of what is told after an `await`. That runs in no turn, so the stamp would name nobody
  * and a dead letter had no way back.
  *
- * CONTINUATION-1: until an `async` handler or init of a behaviour with `returned` has settled, the
+ * CONTINUATION-1: until an `async` handler or init of a behaviour with `returned` has ended, the
  *   reactions of the promises that it has made, and of theirs, run with its actor as the sender.
  * CONTINUATION-2: V8's promise hooks slow down every promise of the isolate. They are set only
  *   while such a function is under way, and so this file's state is the isolate's.
  */
 import { isAsyncFunction, isGeneratorFunction } from 'node:util/types';
 import { promiseHooks } from 'node:v8';
+import { indexOfId } from './actor-id.js';
 import type { BehaviourCode } from './contract/behaviour.js';
 import type { IdWords } from './spawn.js';
 import type { Stamp } from './stamp.js';
@@ -17,12 +18,14 @@ type Code = (self: unknown, given: unknown) => unknown;
 
 interface Sender extends IdWords {
   readonly stamp: Stamp;
-  isSettled: boolean;
+  isOver: boolean;
 }
 
 const SENDER = Symbol('sender');
 type Marked = Promise<unknown> & { [SENDER]?: Sender };
 
+/** By thread, and by the index of the actor. */
+const senders = new WeakMap<Stamp, Map<number, Sender>>();
 let present: Sender | undefined;
 let underWay = 0;
 let removeHooks: Function;
@@ -32,7 +35,7 @@ const HOOKS = {
     if (present !== undefined) promise[SENDER] = present;
   },
   before({ [SENDER]: sender }: Marked): void {
-    if (sender === undefined || sender.isSettled) return;
+    if (sender === undefined || sender.isOver) return;
     present = sender;
     sender.stamp.setFrom(sender.low, sender.high);
   },
@@ -50,27 +53,38 @@ export function keepingSender(code: BehaviourCode, stamp: Stamp): BehaviourCode 
   return { ...code, init, receive: Object.fromEntries(receive) };
 }
 
+/** The activation of an actor has ended, by itself or by an exit. */
+export function forgetSender(stamp: Stamp, index: number): void {
+  const sender = underWay === 0 ? undefined : senders.get(stamp)?.get(index);
+  if (sender === undefined) return;
+  senders.get(stamp)?.delete(index);
+  sender.isOver = true;
+  if (--underWay === 0) removeHooks();
+}
+
 function kept(run: Code, stamp: Stamp): Code {
   if (!isAsyncFunction(run)) return run;
   if (!isGeneratorFunction(run as unknown))
-    return (self, given) => follow(stamp, () => run(self, given) as Promise<unknown>);
+    return (self, given) => runAs(newSender(stamp), () => run(self, given));
   return (self, given) => {
     const steps = run(self, given) as AsyncGenerator<unknown, void>;
-    return { next: () => follow(stamp, () => steps.next()), return: () => steps.return() };
+    const sender = newSender(stamp);
+    return { next: () => runAs(sender, () => steps.next()), return: () => steps.return() };
   };
 }
 
-/** Within a turn of the sender. @param begin throws nothing */
-function follow(stamp: Stamp, begin: () => Promise<unknown>): Promise<unknown> {
+/** The actor of the present turn, whose activation begins. */
+function newSender(stamp: Stamp): Sender {
   if (underWay++ === 0) removeHooks = promiseHooks.createHook(HOOKS);
-  const sender = { stamp, low: stamp.fromLow, high: stamp.fromHigh, isSettled: false };
+  const sender = { stamp, low: stamp.fromLow, high: stamp.fromHigh, isOver: false };
+  senders.set(stamp, (senders.get(stamp) ?? new Map()).set(indexOfId(sender.low), sender));
+  return sender;
+}
+
+/** @param begin rejects, and never throws */
+function runAs(sender: Sender, begin: () => unknown): unknown {
   present = sender;
   const promise = begin();
   present = undefined;
-  const settle = (): void => {
-    sender.isSettled = true;
-    if (--underWay === 0) removeHooks();
-  };
-  promise.then(settle, settle);
   return promise;
 }

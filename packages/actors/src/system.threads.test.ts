@@ -545,7 +545,8 @@ describe('stop', () => {
     const counter = tree.ref('a');
     const asked = counter.ask.get({ timeoutMs: 30_000 });
     counter.tell.stop();
-    while (counter.incarnation === 1);
+    const untilMs = performance.now() + 20_000;
+    while (counter.incarnation === 1 && performance.now() < untilMs);
     const stopped = system.stop();
     // The stall in which the other threads end. The outcome is the same if they take longer.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);

@@ -21,9 +21,9 @@ export interface ReturnedLetter {
 export interface LetterHandler<Own> {
   /**
    * Told of tells of this actor's handlers that were taken and not handled (ACTORS-W4), behind the
-   * mail that waits. Synchronous. Not of messages to the actor itself, of those that a `dropNewest`
-   * mailbox dropped, or of those that a handler's callbacks send after it has ended. While an
-   * `async` handler or init of such a behaviour is under way, its worker's promises are slower.
+   * mail that waits. Synchronous. Not of messages to the actor itself, nor of those that a
+   * `dropNewest` mailbox dropped. After an `await`, only of a handler or init that is declared
+   * `async` and has not ended: meanwhile its worker's promises are slower.
    */
   readonly returned?: (self: Own, letter: ReturnedLetter) => void;
 }

@@ -4,7 +4,7 @@ import { MessageSlot } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import { compileIn } from './compile.js';
 import type { GeneratedMemory } from './compile.js';
-import { isWrong } from './field-checks.js';
+import { COERCED, isWrong } from './field-checks.js';
 import { header } from './places.js';
 
 /** Answers the request whose payload is at this word. */
@@ -17,7 +17,7 @@ export interface ReplyScope extends GeneratedMemory {
 }
 
 const PAYLOAD = MessageSlot.offset.inline / 4;
-/** Kinds whose results arrive as they are given. */
+/** Kinds whose results arrive as they are given; an integer's −0 as 0. */
 const EXACT = ['u8', 'i32', 'u32', 'f64'] as const;
 
 /** @param stepwise does all else, and refuses what is wrong */
@@ -35,7 +35,7 @@ export function compileReplier(scope: ReplyScope, result: ResultKind, stepwise: 
       ${header.askThread} = 0;
       const reserved = ${header.replySlot};
       if (giveSlot(reserved) === 0) mail.release(reserved);
-      asks.resolveWith(${header.askTicket}, result);
+      asks.resolveWith(${header.askTicket}, result ${COERCED[kind] ?? ''});
     };`,
   );
 }

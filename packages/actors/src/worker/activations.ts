@@ -2,9 +2,11 @@
  * The handlers, inits and terminates of one worker that have begun and not ended: at most one for
  * each actor. What settles after `drop` has no effect (LIVES-4).
  */
+import { forgetSender } from '../continuations.js';
 import type { FieldsViewObject } from '../generated/views.js';
 import type { ExitReason } from '../contract/behaviour.js';
 import { ActorBlock } from '../layouts.js';
+import type { Stamp } from '../stamp.js';
 import type { ActorThread } from '../thread.js';
 import type { HandlerSteps } from './handler-steps.js';
 import type { ActorSelf } from './self.js';
@@ -32,6 +34,7 @@ export type Activation =
 export class Activations {
   private readonly words: Int32Array;
   private readonly blocks: number;
+  private readonly stamp: Stamp;
   private readonly byActor = new Map<number, Activation>();
   private readonly inits = new Map<number, PromiseLike<void>>();
   private readonly terminates = new Map<number, PromiseLike<void>>();
@@ -39,6 +42,7 @@ export class Activations {
   constructor(thread: ActorThread) {
     this.words = thread.words;
     this.blocks = thread.mail.blocks;
+    this.stamp = thread.mail.stamp;
   }
 
   get count(): number {
@@ -89,6 +93,7 @@ export class Activations {
     this.byActor.delete(index);
     this.inits.delete(index);
     this.terminates.delete(index);
+    forgetSender(this.stamp, index);
   }
 
   clear(index: number): void {

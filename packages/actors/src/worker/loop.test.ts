@@ -90,6 +90,8 @@ test('ASK-7: an ask after a long stretch has all its time, and no more', async (
   loop.stop();
   await running;
   expect(pending).toEqual([1, 0]);
+  // Or the asks of the last terminates would get no deadline.
+  expect(thread.coarseMs).toBe(0);
 });
 
 test('LOOP-1: a worker spins 50 µs while work comes soon, 20 after a long rest', async () => {

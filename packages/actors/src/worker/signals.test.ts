@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import { ref } from '../kinds.js';
+import { child, supervisor } from '../supervisor-spec.js';
 import { steppedSystem } from '../testing/index.js';
 
 const seen: string[] = [];
@@ -51,6 +52,19 @@ test.each([
     await system.settle();
     expect([seen.length, target.alive]).toEqual([others, false]);
   }
+});
+
+test('SCHEDULER-3: the message waits for the next incarnation of who is supervised', async () => {
+  const system = steppedSystem({ behaviours: [Target, Killer], workers: 1 });
+  const tree = system.supervise('T', supervisor({ children: [child('target', Target)] }));
+  await system.settle();
+  const target = (await tree).ref('target');
+  seen.length = 0;
+  system.spawn(0, Killer).tell.kill({ target });
+  system.step(0);
+  expect([seen, target.running]).toEqual([[], false]);
+  await system.settle();
+  expect([seen, target.incarnation]).toEqual([['note'], 2]);
 });
 
 test('SCHEDULER-3: who outlives a signal has its turn after it', async () => {

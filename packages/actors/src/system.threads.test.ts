@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { child, createActorSystem, supervisor } from '@ganglion/actors';
 import type { ActorRef, ActorSystem, ActorSystemOptions, SystemEvent } from '@ganglion/actors';
+import { nodeClock } from '@ganglion/runtime';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 
 type Fixtures = typeof import('./fixtures/counter.js') &
@@ -545,8 +546,8 @@ describe('stop', () => {
     const counter = tree.ref('a');
     const asked = counter.ask.get({ timeoutMs: 30_000 });
     counter.tell.stop();
-    const untilMs = performance.now() + 20_000;
-    while (counter.incarnation === 1 && performance.now() < untilMs);
+    const untilMs = nodeClock().monotonicMs() + 20_000;
+    while (counter.incarnation === 1 && nodeClock().monotonicMs() < untilMs);
     const stopped = system.stop();
     // The stall in which the other threads end. The outcome is the same if they take longer.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);

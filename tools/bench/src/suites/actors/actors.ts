@@ -170,9 +170,7 @@ const CASES: readonly ActorsCase[] = [
   throughputCase({ name: 'fjthrput', work: 'messages', full: 600_000, small: 12_000 }, 'msg/s', {
     functions: ['long', 'short'], caf: { ways: ['flood', 'windowed'], spreads: true },
   }),
-  throughputCase({ name: 'big', work: 'messages', full: 4_800_000, small: 24_000 }, 'msg/s', {
-    probes: 1,
-  }),
+  throughputCase({ name: 'big', work: 'messages', full: 4_800_000, small: 24_000 }, 'msg/s'),
   throughputCase(
     { name: 'chameneos', work: 'meetings', full: 200_000, small: 2_000 }, 'meetings/s',
   ),

@@ -208,7 +208,7 @@ struct Relation {
   std::int32_t low;
   std::int32_t high;
   std::int32_t event;
-  std::int32_t otherEvents[11];
+  std::int32_t otherEvents[7];
   std::int32_t otherNext;
   std::int32_t otherNewsNext;
   std::int32_t otherLow;
@@ -217,24 +217,24 @@ struct Relation {
   std::uint32_t ticket;
   std::int32_t exits;
   std::uint32_t seen;
-  std::uint32_t reserved[8];
+  std::int32_t lastEvents[4];
 };
-static_assert(sizeof(Relation) == 128);
+static_assert(sizeof(Relation) == 96);
 static_assert(offsetof(Relation, next) == 0);
 static_assert(offsetof(Relation, newsNext) == 4);
 static_assert(offsetof(Relation, low) == 8);
 static_assert(offsetof(Relation, high) == 12);
 static_assert(offsetof(Relation, event) == 16);
 static_assert(offsetof(Relation, otherEvents) == 20);
-static_assert(offsetof(Relation, otherNext) == 64);
-static_assert(offsetof(Relation, otherNewsNext) == 68);
-static_assert(offsetof(Relation, otherLow) == 72);
-static_assert(offsetof(Relation, otherHigh) == 76);
-static_assert(offsetof(Relation, state) == 80);
-static_assert(offsetof(Relation, ticket) == 84);
-static_assert(offsetof(Relation, exits) == 88);
-static_assert(offsetof(Relation, seen) == 92);
-static_assert(offsetof(Relation, reserved) == 96);
+static_assert(offsetof(Relation, otherNext) == 48);
+static_assert(offsetof(Relation, otherNewsNext) == 52);
+static_assert(offsetof(Relation, otherLow) == 56);
+static_assert(offsetof(Relation, otherHigh) == 60);
+static_assert(offsetof(Relation, state) == 64);
+static_assert(offsetof(Relation, ticket) == 68);
+static_assert(offsetof(Relation, exits) == 72);
+static_assert(offsetof(Relation, seen) == 76);
+static_assert(offsetof(Relation, lastEvents) == 80);
 
 struct StandInHeap {
   std::int32_t low;

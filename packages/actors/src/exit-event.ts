@@ -7,14 +7,17 @@ const REASON_BITS = 4;
 const REASON_MASK = (1 << REASON_BITS) - 1;
 const RAN = 1 << REASON_BITS;
 const INCARNATION_SHIFT = REASON_BITS + 1;
-const { event: RING, otherNext: RING_END } = Relation.word;
+const { event: FIRST, otherNext, lastEvents } = Relation.offset;
+/** The words of a monitor's ring, which lies around the second end of its record. */
+const RING = Array.from({ length: Relation.size / 4 }, (_, word) => word)
+  .filter((word) => (4 * word >= FIRST && 4 * word < otherNext) || 4 * word >= lastEvents);
 
 /** Exits that a monitor keeps; one more place of its ring is being written. */
-export const EXITS_KEPT: number = RING_END - RING - 1;
+export const EXITS_KEPT: number = RING.length - 1;
 
 /** The word of a monitor's record for its exit with this number. */
 export function exitWord(number: number): number {
-  return RING + ((number >>> 0) % (EXITS_KEPT + 1));
+  return RING[(number >>> 0) % RING.length];
 }
 
 /** Told of every exit on its worker, before the actor's id changes. */

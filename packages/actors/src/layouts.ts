@@ -335,7 +335,7 @@ export const TimerRecord = struct(64, {
  * A relation of two actors, a monitor or a link: an end of its maker and an end of the other, at
  * half the record's size from each other. `relations.ts` says who writes which word.
  */
-export const Relation = struct(128, {
+export const Relation = struct(96, {
   /** Link of the list of the end's actor. */
   next: 'i32',
   /** Link of the news that wait for the end's actor. */
@@ -344,7 +344,7 @@ export const Relation = struct(128, {
   high: 'i32',
   /** A ring of a monitor's last exits (RELATIONS-2); of a link the first two, by receiver. */
   event: 'i32',
-  otherEvents: ['i32', 11],
+  otherEvents: ['i32', 7],
   otherNext: 'i32',
   otherNewsNext: 'i32',
   otherLow: 'i32',
@@ -356,7 +356,8 @@ export const Relation = struct(128, {
   /** Exits that a monitor was told of, and its actor. */
   exits: 'i32',
   seen: 'u32',
-  reserved: ['u32', 8],
+  /** The rest of the ring. */
+  lastEvents: ['i32', 4],
 });
 
 /** Heads of an actor's relations, by its index. */

@@ -41,7 +41,7 @@ import { Sleeper } from './sleeper.js';
 import { NewBlocks } from './new-blocks.js';
 import { compileSpawn } from './spawn.js';
 import type { IdWords } from './spawn.js';
-import type { ActorThread } from './thread.js';
+import { ActorThread } from './thread.js';
 import { lookAfter } from './worker/look-after.js';
 import { Scheduler } from './worker/scheduler.js';
 
@@ -165,9 +165,12 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
     words,
     mail,
     memory,
+    directory: { nameMessages: () => undefined },
     programs,
     programFor: () => 0,
     blockOf: () => BLOCK,
+    isAlive: ActorThread.prototype.isAlive,
+    isRunning: ActorThread.prototype.isRunning,
     newBlocks: new NewBlocks(mail, memory, {} as ThreadHeap), // no state is larger than a block's
     relations: new Relations({ words, plan, thread: index }, mail.notices),
     asks: { reject: () => undefined },
@@ -203,6 +206,7 @@ function workerOver(words: Int32Array, index: number, note: (value: number) => v
     behaviour: { name: 'Noted' },
     tellTarget: () => undefined,
     code: {},
+    messages: [],
     dispatched: [dispatched],
   });
   const tell = fieldsTeller(thread, layout, 0, 'Noted', false);

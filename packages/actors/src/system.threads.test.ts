@@ -79,13 +79,17 @@ afterEach(async () => {
 });
 
 /** What a program among the fixtures prints. */
-async function runProgram(path: string, args: readonly string[] = []): Promise<string> {
+async function runProgram(
+  path: string,
+  args: readonly string[] = [],
+  flags: readonly string[] = [],
+): Promise<string> {
   const program = fileURLToPath(new URL(path, import.meta.url));
-  return (await promisify(execFile)(process.execPath, [program, ...args])).stdout;
+  return (await promisify(execFile)(process.execPath, [...flags, program, ...args])).stdout;
 }
 
-async function runIdle(afterMs: number, measuredMs: number): Promise<Record<string, unknown>> {
-  const printed = await runProgram('../dist/fixtures/idle.js', [afterMs, measuredMs].map(String));
+async function runIdle(measuredMs: number, ...flags: string[]): Promise<Record<string, unknown>> {
+  const printed = await runProgram('../dist/fixtures/idle.js', [String(measuredMs)], flags);
   return JSON.parse(printed) as Record<string, unknown>;
 }
 
@@ -583,13 +587,14 @@ describe('stop', () => {
 });
 
 describe('ACTORS-T2: an idle system with far timers', () => {
-  // Once, 8 to 25 s after the last work, V8 compacts each thread's heap: 50 ms of CPU for each.
-  test('takes less than 1 % of a CPU for 10 s', { tags: 'long', timeout: 90_000 }, async () => {
-    expect((await runIdle(40_000, 10_000)).share).toBeLessThan(0.01);
+  // V8 compacts each idle heap once, at a multiple of 8 s that nobody can foresee: 90 ms of CPU.
+  const long = { tags: 'long', timeout: 90_000 };
+  test('takes less than 1 % of a CPU for 10 s, apart from V8 compacting', long, async () => {
+    expect((await runIdle(10_000, '--no-memory-reducer')).share).toBeLessThan(0.01);
   });
 
   test('does so at once, wakes no worker without work, and one for what comes', async () => {
-    const { share, idle, asked } = await runIdle(500, 3_000);
+    const { share, idle, asked } = await runIdle(3_000);
     expect(share).toBeLessThan(0.01);
     expect({ idle, asked }).toEqual({ idle: [0, 0], asked: [0, 1] });
   });

@@ -10,7 +10,7 @@ import { afterEach, expect, test } from 'vitest';
 
 // Worker threads load compiled modules, so the fixtures come from dist.
 const url = new URL('../dist/fixtures/pinnings.js', import.meta.url).href;
-const { Misnamed, Recording, Refusing, Where } =
+const { Misnamed, Narrowing, Recording, Refusing, Where } =
   (await import(url)) as typeof import('./fixtures/pinnings.js');
 
 const events: SystemEvent[] = [];
@@ -46,6 +46,10 @@ test('without cpus, worker n is bound to CPU n, modulo those of the machine', as
   const system = await start(Recording, {});
   expect(await cpusOf(system, 0)).toEqual([0]);
   expect(await cpusOf(system, 1)).toEqual([1 % nodeThreads().cpuCount]);
+});
+
+test('ACTORS-T2: a worker counts the CPUs that allow it to spin before it is bound', async () => {
+  expect(await cpusOf(await start(Narrowing, {}), 0)).toEqual([]);
 });
 
 test('a refusal is told, and the worker runs', async () => {

@@ -41,6 +41,8 @@ const runQueue =
     schedulerComponents(memory, worker, { clock, random: random.fork('scheduler') }),
     (text) => post({ kind: 'event', event: { kind: 'schedulerReplaced', worker, text } }),
   );
+// A thread that is bound counts one.
+const { cpuCount } = nodeThreads();
 try {
   pinning?.create().pinThread(cpu);
 } catch (error) {
@@ -75,8 +77,8 @@ thread.letters.onLetter = (slot, cause, untold) =>
   post({ kind: 'event', event: letterEvent(thread, slot, { worker, cause, untold }) });
 // In a cluster the control thread carries mail for other nodes, and the main thread may be awake.
 const others = outside.cluster === undefined ? 0 : 2;
-const mayIdleSpin = createSpinGate(thread, nodeThreads().cpuCount - others);
-const mayPoll = outside.cluster !== undefined && data.sizes.workers <= nodeThreads().cpuCount;
+const mayIdleSpin = createSpinGate(thread, cpuCount - others);
+const mayPoll = outside.cluster !== undefined && data.sizes.workers <= cpuCount;
 const yieldCpu = mayPoll ? nodeCpuYield() : undefined;
 const poller = yieldCpu && new Poller(clock, yieldCpu);
 const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin, poller });

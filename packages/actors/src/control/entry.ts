@@ -46,7 +46,7 @@ try {
     runQueue: place && new RunQueue(memory.blockCount),
   });
   const workerEntry = new URL(import.meta.resolve('#worker'));
-  const yieldCpu = place && nodeCpuYield();
+  const yieldCpu = place && nodeCpuYield(data.shared);
   const poller = yieldCpu && new Poller(clock, yieldCpu);
   const threads = nodeThreads();
   const control = new Control({ data, thread, threads, workerEntry, post, place, poller });

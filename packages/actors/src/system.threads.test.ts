@@ -9,6 +9,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi 
 type Fixtures = typeof import('./fixtures/counter.js') &
   typeof import('./fixtures/traffic.js') &
   typeof import('./fixtures/lifecycle.js') &
+  typeof import('./fixtures/rivals.js') &
   typeof import('./fixtures/absent.js');
 
 // Worker threads load compiled modules, so the fixtures come from dist, where the build has put
@@ -17,11 +18,13 @@ const dist = new URL('../dist/fixtures/', import.meta.url);
 const load = async (name: string): Promise<object> =>
   (await import(new URL(name, dist).href)) as object;
 const {
-  absent, Caller, Counter, Cruncher, Journal, Member, Room, Sink, Sleeper, Source, Spinner,
+  absent, Caller, Counter, Cruncher, Journal, Member, Rival, Room, Sink, Sleeper, Source, Spinner,
+  Umpire,
 } = {
   ...(await load('counter.js')),
   ...(await load('traffic.js')),
   ...(await load('lifecycle.js')),
+  ...(await load('rivals.js')),
   ...(await load('absent.js')),
 } as Fixtures;
 
@@ -584,6 +587,15 @@ describe('stop', () => {
     const text = 'a turn took longer than 800 ms';
     expect(happened()).toEqual([{ kind: 'workerLost', worker: 1, text }]);
   });
+});
+
+test('ACTORS-S3: the option `reductions` reaches the workers', async () => {
+  const system = await start({ workers: 1, reductions: 2 });
+  const [first, second, umpire] = [system.spawn(Rival), system.spawn(Rival), system.spawn(Umpire)];
+  umpire.tell.begin({ first, second, count: 50 });
+  const handled = await until(() => umpire.ask.handled(), ({ length }) => length === 100);
+  // Either may be the first, and the watchdog may end a turn sooner.
+  expect(new Set(handled.slice(0, 3))).toEqual(new Set([1, 2]));
 });
 
 describe('ACTORS-T2: an idle system with far timers', () => {

@@ -85,3 +85,19 @@ test('ACTORS-S3: the reductions of a turn are an option', async () => {
   for (let n = 0; n < 5; n++) target.tell.note();
   expect([system.step(0, 1), system.step(0, 1)]).toEqual([3, 2]);
 });
+
+test('ACTORS-S3: each down costs a reduction', async () => {
+  const system = steppedSystem({ behaviours: [Target, Killer], reductions: 3 });
+  const [target, elsewhere] = [system.spawn(0, Target), system.spawn(1, Target)];
+  const others = Array.from({ length: 5 }, () => system.spawn(1, Killer));
+  for (const other of others) target.tell.watch({ other });
+  await system.settle();
+  for (const other of others) other.tell.leave({ target: elsewhere });
+  system.step(1);
+  const downs = [0, 1].map(() => {
+    seen.length = 0;
+    system.step(0);
+    return seen.length;
+  });
+  expect(downs).toEqual([3, 2]);
+});

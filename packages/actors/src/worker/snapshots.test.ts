@@ -113,6 +113,15 @@ test('ACTORS-O8: it stays until the reactions to its ask have run', async () => 
   await expect.poll(() => system.workers[0].thread.askers.size).toBe(0);
 });
 
+test('ACTORS-O8: it stays however many awaits deep those reactions are', async () => {
+  const { system, nomad } = await stage('none');
+  nomad.tell.consult({ friend: system.spawn(1, Counter) });
+  for (const worker of [0, 1, 0]) system.step(worker);
+  for (let depth = 0; depth < 20; depth++) await Promise.resolve();
+  expect(lastSelf.self?.state).toMatchObject({ lines: ['first on 0', 'reply on 0'] });
+  expect(system.workers[0].thread.askers.size).toBe(1);
+});
+
 test('STEALING-2: it stays while it runs under a lease', async () => {
   const { system, nomad, steal, lines } = await stage('none');
   const { main, memory } = system;

@@ -44,6 +44,8 @@ export class Notices {
   readonly blocks: number;
   /** This thread in marks. */
   readonly pusher: number;
+  /** Hears of each thread that this one has woken, and of its `wakeUps` until then. */
+  onWoken: ((thread: number, wakeUps: number) => void) | undefined = undefined;
   private readonly thread: number;
   private readonly threads: number;
   private readonly threadCount: number;
@@ -289,7 +291,9 @@ export class Notices {
       this.held.add(thread);
       return;
     }
-    if (this.atomics.compareExchange(word, 1, 0) === 1) Atomics.notify(this.words, word);
+    const wakeUps = this.words[word - SLEEPING + ThreadBlock.word.wakeUps];
+    if (this.atomics.compareExchange(word, 1, 0) === 1 && Atomics.notify(this.words, word) > 0)
+      this.onWoken?.(thread, wakeUps);
   }
 }
 

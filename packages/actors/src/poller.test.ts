@@ -49,3 +49,23 @@ test('POLLER-2: a thread that keeps the CPU is given it four times a second', ()
   scene.waitInVain(1_000);
   expect(scene.waitInVain(1_000)).toBe(4);
 });
+
+test('POLLER-2: a thread that keeps the CPU is offered it four times a second', () => {
+  const scene = new Scene();
+  scene.yieldMs = 2;
+  for (const untilMs of [1_000, 2_000]) {
+    scene.yields = 0;
+    for (; scene.nowMs < untilMs; scene.nowMs += 1) scene.poller.offerCpu();
+  }
+  expect(scene.yields).toBe(4);
+});
+
+test('POLLER-2: slow yields that are far apart do not add up', () => {
+  const scene = new Scene();
+  scene.yieldMs = 2;
+  for (const afterMs of [...Array<number>(20).fill(1_000), 0.1]) {
+    scene.nowMs += afterMs;
+    scene.poller.offerCpu();
+  }
+  expect(scene.yields).toBe(21);
+});

@@ -1,10 +1,11 @@
 /**
- * How a thread of a cluster's node waits while traffic flows: it looks for work again and again,
- * and yields its CPU between two looks (decision 0018).
+ * How a thread waits while a cluster's traffic flows (decision 0018), or a worker wakes up (0030):
+ * it looks for work again and again, and yields its CPU between two looks.
  *
  * POLLER-1: a wait is polled for at most POLL_MS; then the thread sleeps.
  * POLLER-2: it is a miss if nothing came in that time, or if a yield gave the CPU to a thread that
  *   kept it. After a miss nothing is polled for a pause, which misses double and hits shorten.
+ *   A slow yield long after the last pause begins anew.
  */
 import type { Clock } from '@ganglion/runtime/contract';
 
@@ -35,15 +36,33 @@ export class Poller {
     if (!this.#isWaiting) this.#untilMs = beforeMs + POLL_MS;
     this.#isWaiting = true;
     if (beforeMs >= this.#untilMs) return this.#miss(beforeMs);
-    this.#yieldCpu();
-    const afterMs = this.#clock.monotonicMs();
-    return afterMs - beforeMs < YIELD_MS_MAX || this.#miss(afterMs);
+    return this.#yield(beforeMs);
+  }
+
+  /** Yields once, unless it pauses: for a caller that bounds its wait itself. */
+  offerCpu(): void {
+    const beforeMs = this.#clock.monotonicMs();
+    if (beforeMs >= this.#notBeforeMs) this.#yield(beforeMs);
   }
 
   /** A look found work. */
   found(): void {
     if (this.#isWaiting) this.#pauseMs = Math.max(PAUSE.minMs, this.#pauseMs * PAUSE.afterHit);
     this.#isWaiting = false;
+  }
+
+  /** The caller expects nothing any more, and is to sleep. Neither a hit nor a miss. */
+  giveUp(): false {
+    this.#isWaiting = false;
+    return false;
+  }
+
+  #yield(beforeMs: number): boolean {
+    this.#yieldCpu();
+    const afterMs = this.#clock.monotonicMs();
+    if (afterMs - beforeMs < YIELD_MS_MAX) return true;
+    if (beforeMs > this.#notBeforeMs + PAUSE.maxMs) this.#pauseMs = PAUSE.minMs;
+    return this.#miss(afterMs);
   }
 
   #miss(nowMs: number): false {

@@ -76,12 +76,13 @@ thread.actorTimers.onRefused = (count, text) =>
 thread.letters.onLetter = (slot, cause, untold) =>
   post({ kind: 'event', event: letterEvent(thread, slot, { worker, cause, untold }) });
 // In a cluster the control thread carries mail for other nodes, and the main thread may be awake.
-const others = outside.cluster === undefined ? 0 : 2;
+const isNode = outside.cluster !== undefined;
+const others = isNode ? 2 : 0;
 const mayIdleSpin = createSpinGate(thread, cpuCount - others);
-const mayPoll = outside.cluster !== undefined && data.sizes.workers <= cpuCount;
-const yieldCpu = mayPoll ? nodeCpuYield() : undefined;
+const mayPoll = (isNode || data.sizes.workers > 1) && data.sizes.workers <= cpuCount;
+const yieldCpu = mayPoll ? nodeCpuYield(data.shared) : undefined;
 const poller = yieldCpu && new Poller(clock, yieldCpu);
-const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin, poller });
+const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin, poller, pollsForWork: isNode });
 const pause = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 const { death } = data;
 const begun =

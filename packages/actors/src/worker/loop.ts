@@ -4,6 +4,9 @@
  * sleeps.
  *
  * LOOP-1: it spins long while work comes soon, short after a rest that no spin would have saved.
+ * LOOP-2: if it has woken another worker, it polls until that one has been up for a spin. Where
+ *   a wake-up takes longer than a spin, two would otherwise wake each other for every answer.
+ * LOOP-3: after its first microseconds a spin offers the CPU, for which another worker may wait.
  */
 import { setImmediate } from 'node:timers';
 import { ThreadBlock } from '../layouts.js';
@@ -12,11 +15,12 @@ import type { Poller } from '../poller.js';
 import type { ActorThread } from '../thread.js';
 import { Sleeper } from '../sleeper.js';
 import type { Scheduler } from './scheduler.js';
+import { WokenWorker } from './woken.js';
 
 const STEP_MESSAGES = 512;
 const YIELD_MESSAGES = 10_000;
 const YIELD_MS = 1;
-const SPIN_MS = { short: 0.02, long: 0.05 } as const;
+const SPIN_MS = { unbroken: 0.005, short: 0.02, long: 0.05 } as const;
 /** Two workers that wake each other for every answer rest for less. */
 const SOON_MS = 1;
 /** Looks for work between two looks at the clock: about a microsecond. */
@@ -29,8 +33,10 @@ type Pause = 'idle' | 'due';
 /** Who may spin: while not more threads are awake than CPUs. */
 export interface SpinPolicy {
   mayIdleSpin(): boolean;
-  /** In a cluster: goes on where spinning ends. */
+  /** Goes on where spinning ends, for LOOP-2; and for LOOP-3. */
   readonly poller?: Poller | undefined;
+  /** In a cluster: it does so until there is work. */
+  readonly pollsForWork?: boolean;
 }
 
 /** See the file's header. */
@@ -39,6 +45,7 @@ export class WorkerLoop {
   private readonly scheduler: Scheduler;
   private readonly sleeper: Sleeper;
   private readonly spin: SpinPolicy;
+  private readonly woken: WokenWorker;
   private running = true;
   /** Messages since libuv had its turn. */
   private sinceYield = 0;
@@ -49,6 +56,7 @@ export class WorkerLoop {
     this.scheduler = scheduler;
     this.sleeper = new Sleeper(thread);
     this.spin = spin;
+    this.woken = new WokenWorker(thread);
   }
 
   /** Runs until `stop`. */
@@ -129,13 +137,13 @@ export class WorkerLoop {
     const nowMs = clock.look();
     stealing.ask(nowMs);
     if (clock.isDue || !this.spin.mayIdleSpin()) return false;
-    const untilMs = nowMs + this.spinMs;
-    do {
-      if (!this.sleeper.glance(LOOKS)) continue;
-      this.spinMs = SPIN_MS.long;
-      return true;
-    } while (this.thread.clock.monotonicMs() < untilMs);
-    return false;
+    while (!this.sleeper.glance(LOOKS)) {
+      const spunMs = this.thread.clock.monotonicMs() - nowMs;
+      if (spunMs >= this.spinMs) return false;
+      if (spunMs >= SPIN_MS.unbroken) this.spin.poller?.offerCpu();
+    }
+    this.spinMs = SPIN_MS.long;
+    return true;
   }
 
   /** Polls, if it may, and then sleeps, until there is work. */
@@ -145,12 +153,15 @@ export class WorkerLoop {
     // It may have been too soon before, and who sleeps unasked is woken only in a millisecond.
     stealing.ask(nowMs);
     clock.leave();
-    if (this.spin.poller !== undefined) {
+    const { poller, pollsForWork = false } = this.spin;
+    if (poller !== undefined && (pollsForWork || this.woken.exists)) {
       // Nothing of this thread runs while it polls, so its promises go on to their end first.
       const isLibuvDue = clock.leftMs <= POLL_MS;
       if (isLibuvDue) this.yielded();
       await (isLibuvDue ? immediate() : tick());
-      if (!this.scheduler.idle || this.pollsToWork(this.spin.poller)) {
+      const hasWork = !this.scheduler.idle || this.pollsToWork(poller);
+      this.woken.forget();
+      if (hasWork) {
         clock.look();
         return;
       }
@@ -162,9 +173,14 @@ export class WorkerLoop {
 
   /** Like spinning, but for longer, and other threads may have the CPU meanwhile. */
   private pollsToWork(poller: Poller): boolean {
-    this.sleeper.trim();
-    while (!this.sleeper.hasWork && !this.thread.waits.isCalled) if (!poller.wait()) return false;
+    const { sleeper, woken, spin, thread: { waits } } = this;
+    sleeper.trim();
+    while (!sleeper.hasWork && !waits.isCalled) {
+      if (spin.pollsForWork !== true && woken.isUpFor(SPIN_MS.long)) return poller.giveUp();
+      if (!poller.wait()) return false;
+    }
     poller.found();
+    this.spinMs = SPIN_MS.long;
     return true;
   }
 

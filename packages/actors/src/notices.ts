@@ -291,7 +291,7 @@ export class Notices {
       this.held.add(thread);
       return;
     }
-    const wakeUps = this.words[word - SLEEPING + ThreadBlock.word.wakeUps];
+    const wakeUps = this.atomics.load(word - SLEEPING + ThreadBlock.word.wakeUps);
     if (this.atomics.compareExchange(word, 1, 0) === 1 && Atomics.notify(this.words, word) > 0)
       this.onWoken?.(thread, wakeUps);
   }

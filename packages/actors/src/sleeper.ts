@@ -73,7 +73,7 @@ export class Sleeper {
     }
     const waiting = Atomics.waitAsync(this.#words, this.#word, 1);
     if (waiting.async) await waiting.value;
-    this.#words[this.#wakeUps] += 1;
+    Atomics.add(this.#words, this.#wakeUps, 1);
     Atomics.store(this.#words, this.#word, 0);
   }
 

@@ -42,6 +42,7 @@ async function start({ pollsForWork = false } = {}) {
     expect.poll(() => thread.words[thread.mail.threadBlock + sleeping], { interval: 1 }).toBe(1);
   await untilAsleep();
   return {
+    thread,
     other,
     main: stepped.main,
     yieldsUs,
@@ -98,6 +99,11 @@ test('LOOP-2: the main thread is not waited for, nor who was not yet asleep', as
   const { awakeUs, wake, main, other } = await start();
   expect(await awakeUs({ 1: wake(other, false) })).toSatisfy(about(20));
   expect(await awakeUs({ 1: wake(main) })).toSatisfy(about(20));
+});
+
+test('LOOP-2: a worker that has woken itself waits for nobody', async () => {
+  const { awakeUs, wake, thread } = await start();
+  expect(await awakeUs({ 1: wake(thread) })).toSatisfy(about(20));
 });
 
 test('LOOP-2: in a cluster it polls on', async () => {

@@ -18,7 +18,10 @@ export interface SwimTimings {
   readonly gossipIntervalMs: number;
   /** Members that hear the news of one round. */
   readonly gossipFanout: number;
-  /** A fact is sent so many times log10 of the cluster's size. */
+  /**
+   * A fact is sent so many times log10 of the cluster's size. That is against chance as well as
+   * loss: where each node tells k others at random, about e^-k of them hear nothing.
+   */
   readonly retransmitFactor: number;
   /** The least time-out of a suspicion in probe intervals times log10 of the size. */
   readonly suspicionFactor: number;
@@ -136,7 +139,6 @@ export const swimPresets: {
     probeTimeoutMs: 200,
     indirectProbes: 1, // another path is the same loopback
     gossipIntervalMs: 100,
-    retransmitFactor: 2, // nothing is lost
     suspicionFactor: 3,
     exchangeIntervalMs: 15_000,
   }),

@@ -284,6 +284,14 @@ describe('options', () => {
     }));
   });
 
+  it.each(['lan', 'wan', 'local'] as const)('in the preset %s news lasts for a round', (name) => {
+    const node = nodeOf(swimPresets[name]);
+    receive(node, message('b', { kind: 'gossip' }, [fact('c'), fact('d')]));
+    const told = tick(node, 0).filter(({ kind, updates }) =>
+      kind === 'gossip' && updates.some(({ id }) => id === 'd'));
+    expect(told).toHaveLength(3);
+  });
+
   it.each(['lan', 'wan', 'local'] as const)('the preset %s is valid', (name) => {
     expect(nodeOf(swimPresets[name]).state).toBe('alive');
   });

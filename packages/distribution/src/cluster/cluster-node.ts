@@ -27,6 +27,7 @@ import { RegistryCheck } from './registry-check.js';
 import { encodeCommand, RegistryLog } from './registry-log.js';
 import { isMet, Roll, startOf } from './roll.js';
 import type { ClusterEvent, ClusterMember } from './roll.js';
+import { Search } from './search.js';
 
 /** See the file's header. */
 export class ClusterNode implements Cluster {
@@ -35,6 +36,7 @@ export class ClusterNode implements Cluster {
   readonly #roll: Roll;
   readonly #admission: Admission;
   readonly #comeback: Comeback;
+  readonly #search: Search;
   readonly #caretaker: Caretaker;
   readonly #board = new LoadBoard();
   readonly #reporter: LoadReporter;
@@ -55,7 +57,6 @@ export class ClusterNode implements Cluster {
   #onEnded: (reason: Error | undefined) => void = () => undefined;
   #timer: Timer | undefined;
   #nextAskMs = 0;
-  #seeds: readonly string[] = [];
 
   constructor(parts: ClusterNodeParts) {
     const { options, consensus, start, cluster, send, swim } = parts;
@@ -71,6 +72,7 @@ export class ClusterNode implements Cluster {
     const hasRaft = options.consensus === undefined;
     this.#admission = new Admission({ cluster, hasRaft, consensus, log, send });
     this.#comeback = new Comeback(parts);
+    this.#search = new Search(parts);
     this.#reporter = new LoadReporter({
       ...options,
       boot: start.boot,
@@ -235,13 +237,13 @@ export class ClusterNode implements Cluster {
   }
 
   #tick(): void {
-    const { options, swim, consensus } = this.#parts;
+    const { options, swim } = this.#parts;
     const { timers, clock, timings } = options;
     const nowMs = clock.monotonicMs();
     this.#timer = timers.after(timings.gossipIntervalMs, () => this.#tick());
     this.#act(() => swim.tick(nowMs));
-    // Without a leader, those whom it knows may have moved, or be a part that has met by itself.
-    if (swim.activeCount === 1 || consensus.status().leader === undefined) this.#seek();
+    const seeds = this.#search.due(nowMs, this.#roll.list.length >= this.#log.registry.size);
+    if (seeds !== undefined) this.#act(() => swim.join(seeds));
     if (nowMs >= this.#nextAskMs) {
       this.#nextAskMs = nowMs + ASK_MS;
       this.#ask();
@@ -249,15 +251,6 @@ export class ClusterNode implements Cluster {
     this.#caretaker.tick(nowMs);
     this.#reporter.tick(nowMs);
     this.#check.tick(nowMs);
-  }
-
-  /** Has the membership look for others where discovery says. */
-  #seek(): void {
-    const { seedList } = this.#parts;
-    void seedList.refresh();
-    if (this.#seeds === seedList.addresses) return;
-    this.#seeds = seedList.addresses;
-    this.#act((swim) => swim.join(this.#seeds));
   }
 
   /**

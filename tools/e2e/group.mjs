@@ -7,6 +7,9 @@ import { createInterface } from 'node:readline';
 import { inRoot } from '../bootstrap/paths.mjs';
 import { freePorts } from './free-ports.mjs';
 
+/** Less than a test may take, so that one that hangs says where. */
+const ANSWER_MS = 40_000;
+
 /**
  * `start`, `kill`, `freeze` and `thaw` take a member's id; `ask` also a line for it.
  * @param program what a member runs: a file of this folder
@@ -39,9 +42,11 @@ export async function startGroup(ids, program = 'group-member.mjs') {
   const signal = (id, name) => running.get(id).child.kill(name);
   const group = {
     start,
-    /** Resolves with the answer; never if the member is killed before. */
-    ask: (id, line) => new Promise((resolve) => {
+    /** Resolves with the answer, or rejects when none comes in time. */
+    ask: (id, line) => new Promise((resolve, reject) => {
       const { child, asked } = running.get(id);
+      const silence = new Error(`${id} has not answered "${line}" within ${ANSWER_MS} ms`);
+      setTimeout(reject, ANSWER_MS, silence).unref();
       asked.set(line, resolve);
       child.stdin.write(`${line}\n`);
     }),

@@ -24,6 +24,7 @@ export interface ClusterMember extends Omit<ClusterNode, 'load'> {
 /**
  * What has happened to a member, this node included. `left` and `removed` are decisions of the
  * cluster and final for that number; a restarted node is removed and then alive under another.
+ * `suspect` comes by gossip, so a node may hear of a removal without it.
  */
 export interface ClusterEvent {
   readonly kind: 'alive' | 'suspect' | 'left' | 'removed';

@@ -164,6 +164,15 @@ describe.skipIf(isAbsent)('etcd()', () => {
     expect(later.status().committedIndex).toBe(7);
   });
 
+  it.each(['range', 'txn'])('starts at the next endpoint if one loses a %s', async (method) => {
+    const [sound] = servers.endpoints;
+    const { url } = await link(sound, (request) => request.startsWith(`POST /v3/kv/${method}`));
+    await expect(node('a', { endpoints: [url], prefix: newPrefix() }))
+      .rejects.toMatchObject({ code: 'DISTRIBUTION_ETCD_UNREACHABLE' });
+    const consensus = await node('a', { endpoints: [url, sound], prefix: newPrefix() });
+    expect(await consensus.propose(bytes('0'))).toBe(1);
+  });
+
   it('goes on with another member of etcd when the one it uses is killed', async () => {
     const own = await startEtcd(3, { flags });
     cleanups.push(own.stop);

@@ -13,6 +13,7 @@ import { Calls } from './calls.js';
 import type { Request } from './calls.js';
 import { Feed } from './feed.js';
 import { Gateway } from './gateway.js';
+import type { Answer } from './gateway.js';
 import { refusal } from './group-revision.js';
 import { GroupView } from './group-view.js';
 import { Leases } from './leases.js';
@@ -72,12 +73,12 @@ class EtcdConsensus implements Consensus {
   }
 
   async start(): Promise<void> {
-    const { id, founders } = this.#options;
+    const { id, prefix, founders } = this.#options;
     await requireEtcd(this.#gateway, this.#options);
-    await this.#load();
+    await this.#atAnyEndpoint(() => this.#feed.load());
     if (this.#view.group.revision === 0 && founders.length > 0) {
-      await this.#found();
-      await this.#load();
+      await this.#atAnyEndpoint(() => this.#gateway.call('/v3/kv/txn', founding(prefix, founders)));
+      await this.#atAnyEndpoint(() => this.#feed.load());
     }
     const standing = this.#leases.stand();
     standing.catch(() => undefined); // it ends with the consensus
@@ -133,18 +134,15 @@ class EtcdConsensus implements Consensus {
     await this.#ending;
   }
 
-  async #load(): Promise<void> {
-    const { prefix } = this.#options;
-    const answer = await this.#feed.load();
-    if (answer.kind === 'refused') throw refusal(prefix, answer.reason);
-    if (answer.kind === 'lost') throw unreachable(answer.reason);
-  }
-
-  async #found(): Promise<void> {
-    const { prefix, founders } = this.#options;
-    const answer = await this.#gateway.call('/v3/kv/txn', founding(prefix, founders));
-    if (answer.kind === 'refused') throw refusal(prefix, answer.reason);
-    if (answer.kind === 'lost') throw unreachable(answer.reason);
+  /** For calls that may be repeated: after a loss the gateway is at its next endpoint. */
+  async #atAnyEndpoint(call: () => Promise<Answer<unknown>>): Promise<void> {
+    const { prefix, endpoints } = this.#options;
+    for (let tries = 1; ; tries += 1) {
+      const answer = await call();
+      if (answer.kind === 'done') return;
+      if (answer.kind === 'refused') throw refusal(prefix, answer.reason);
+      if (tries === endpoints.length) throw unreachable(answer.reason);
+    }
   }
 
   #tick(): void {

@@ -33,10 +33,7 @@ export async function startEtcd(count, { folder, flags = [] } = {}) {
       '--initial-cluster', peers.map((peer, each) => `m${each}=${peer}`).join(),
       ...flags], { stdio: ['ignore', 'pipe', 'pipe'] });
     running.set(n, member);
-    const ended = member.ended.then(({ stderr }) => {
-      throw new Error(`etcd ended before it served: ${stderr.slice(-500)}`);
-    });
-    await Promise.race([member.waitForOutput('stderr', READY), ended]);
+    await member.waitForOutput('stderr', READY);
   }
 
   const signal = (n, name) => running.get(n).child.kill(name);

@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 
 /**
- * Starts `command`. `waitForOutput(stream, text)` resolves when the stream has said the text;
- * `ended` to `{ status, signal, stdout, stderr }`.
+ * Starts `command`. `waitForOutput(stream, text)` resolves when the stream has said the text, and
+ * rejects if it never will; `ended` resolves to `{ status, signal, stdout, stderr }`.
  */
 export function startProcess([file, ...args], options) {
   const child = spawn(file, args, options);
@@ -18,15 +18,14 @@ export function startProcess([file, ...args], options) {
       settle();
     });
   }
-  return {
-    child,
-    waitForOutput: (name, text) =>
-      new Promise((resolve) => {
-        waiting.push({ name, text, resolve });
-        settle();
-      }),
-    ended: new Promise((resolve) => {
-      child.once('close', (status, signal) => resolve({ status, signal, ...output }));
-    }),
-  };
+  const ended = new Promise((resolve) => {
+    child.once('close', (status, signal) => resolve({ status, signal, ...output }));
+  });
+  const waitForOutput = (name, text) => new Promise((resolve, reject) => {
+    waiting.push({ name, text, resolve });
+    settle();
+    ended.then(({ status, signal, stderr }) => reject(new Error(
+      `${file} ended with ${signal ?? status} before it said ${JSON.stringify(text)}: ${stderr}`)));
+  });
+  return { child, waitForOutput, ended };
 }

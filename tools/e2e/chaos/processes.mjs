@@ -12,14 +12,6 @@ import { REPORTS } from './parts.mjs';
 
 const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url));
 
-/** Not on the port of a node, which is free until that starts. */
-async function linkTo(target, nodes) {
-  const link = await faultyLink(target.address);
-  if (nodes.every(({ address }) => address !== link.url)) return link;
-  link.stop();
-  return linkTo(target, nodes);
-}
-
 /**
  * Resolves to `{ nodes, stop }`. A node has its `id`, the `links` from and to it, and the `name`
  * and `child` of its present process.
@@ -32,7 +24,7 @@ export async function startProcesses(count, onReport) {
   const links = [];
   for (const source of nodes) {
     for (const target of nodes.filter((other) => other !== source)) {
-      const link = await linkTo(target, nodes);
+      const link = await faultyLink(target.address);
       source.routes[target.address] = link.url;
       for (const list of [links, source.links, target.links]) list.push(link);
     }

@@ -92,13 +92,13 @@ describe('ENVIRONMENT-3, KERNELS-H1: a thread terminated inside one long call', 
   test('a call that nobody interrupts ends by itself', async () => {
     const task = { kind: 'multiplyOften', memory: inputs(), times: 50, threads: 3 } as const;
     const worker = start(task);
-    const exit = once(worker, 'exit');
-    const { product } = await answerOf(worker);
-    await answerOf(worker);
-    await answerOf(worker);
-    await exit;
+    // A worker that has ended gives all its messages at once.
+    const answers: EnvironmentAnswer[] = [];
+    worker.on('message', (answer: EnvironmentAnswer) => answers.push(answer));
+    await once(worker, 'exit');
+    expect(answers).toHaveLength(3);
     const after = new Int32Array(task.memory, 2 * MATRIX_BYTES, SIZE * SIZE);
-    expect(Array.from(after)).toEqual(product);
+    expect(Array.from(after)).toEqual(answers[0]?.product);
   });
 });
 

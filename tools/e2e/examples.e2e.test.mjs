@@ -9,7 +9,7 @@ import { freePorts } from './free-ports.mjs';
 import { startProcess } from './started.mjs';
 
 /** The watchdog says on a busy machine that a turn was long; that is no fault. */
-const LONG_TURN = /^ganglion: (?:no actor|\S+) on worker \d+ has been in one turn for \d+ ms\n/gm;
+const LONG_TURN = /^ganglion: \S+ on worker \d+ has been in one turn for \d+ ms.*\n/gm;
 
 function run(example, ...args) {
   const main = inRoot('examples', example, 'dist', 'main.js');

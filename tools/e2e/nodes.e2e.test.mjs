@@ -47,9 +47,7 @@ test('APP_NODE_ENDED: three commands make a cluster; one leaves, one is frozen o
   const c = await start('c', third, '--join', first);
   await c.waitForOutput('stdout', 'in the book: a, b, c\n');
 
-  c.child.kill('SIGINT');
-  await a.waitForOutput('stdout', 'node       c is gone\n');
-  expect(await c.ended).toMatchObject({ status: 0, signal: null, stderr: '' });
+  // While there are three: of two, the frozen one may be the only voter.
   b.child.kill('SIGSTOP');
   await a.waitForOutput('stdout', 'node       b is gone\n');
   b.child.kill('SIGCONT');
@@ -57,6 +55,9 @@ test('APP_NODE_ENDED: three commands make a cluster; one leaves, one is frozen o
   expect({ status, last: stdout.trimEnd().split('\n').at(-1) }).toEqual({
     status: 1, last: expect.stringMatching(/^stopped {4}the system is in its cluster no more: /),
   });
+  c.child.kill('SIGINT');
+  await a.waitForOutput('stdout', 'node       c is gone\n');
+  expect(await c.ended).toMatchObject({ status: 0, signal: null, stderr: '' });
   a.child.kill('SIGINT');
   expect(await a.ended).toMatchObject({ status: 0 });
 });

@@ -37,7 +37,8 @@ test('an actor is inspected while its turn goes on', async () => {
   const running = await start();
   const counter = running.spawn(Counter, { count: 1 }, { worker: 0 });
   await counter.ask.get();
-  expect(running.inspectActor(counter)).toMatchObject({
+  // The reply comes before the end of its turn.
+  await expect.poll(() => running.inspectActor(counter)).toMatchObject({
     kind: 'actor',
     behaviour: 'Counter',
     state: 'running',

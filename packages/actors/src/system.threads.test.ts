@@ -574,7 +574,7 @@ describe('stop', () => {
   });
 
   test('completes when a worker is lost meanwhile', async () => {
-    const system = await start(TURNS);
+    const system = await start({ ...TURNS, turnLimitMs: 2_000 }); // the stop must begin before
     const journal = system.spawn(Journal, undefined, { worker: 0 });
     const options = { worker: 1, shutdownMs: 100 };
     const tree = await system.supervise(
@@ -584,7 +584,7 @@ describe('stop', () => {
     tree.ref('a', Member).tell.spin();
     await expect.poll(() => events).toContainEqual(longTurnOf('Member', 1));
     await system.stop();
-    const text = 'a turn took longer than 800 ms';
+    const text = 'a turn took longer than 2000 ms';
     expect(happened()).toEqual([{ kind: 'workerLost', worker: 1, text }]);
   });
 });

@@ -13,9 +13,7 @@ test('CLUSTER-C2, CLUSTER-C5: killed nodes are replaced, frozen ones stop', asyn
   };
   await happens('alive c');
   await group.kill('c');
-  // Only the leader must have suspected it: elsewhere the decision may overtake the gossip.
-  const suspicions = ['a', 'b', 'd'].map((id) => group.ask(id, 'wait suspect c'));
-  expect(await Promise.race(suspicions)).toBe(true);
+  await happens('suspect c');
   await happens('removed c');
   expect(await group.ask('d', 'vote')).toBe(true); // in c's place
   await group.start('c');

@@ -3,7 +3,7 @@ import type { GpuErrorCode, Program } from '@ganglion/gpu/contract';
 import type { DeviceFailure } from '@ganglion/gpu/testing';
 import { createHostArena } from '@ganglion/memory';
 import type { Block } from '@ganglion/memory';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ActorRef } from '../contract/ref.js';
 import { BufferOwner } from '../fixtures/buffer-owner.js';
 import { failWith } from '../fixtures/failing-device.js';
@@ -372,6 +372,8 @@ async function superviseFake({ system, run }: Bench, name: string): Promise<Kern
   const spec = device('sound', { backend: { module, name: 'fakeGpus' }, device: name });
   const children = [child('fake', spec, { restart: 'temporary' })];
   const tree = await run(system.supervise('Fake', supervisor({ children })));
+  // A context left to the collector would call the fake in a later test, and take its failure.
+  onTestFinished(() => run(tree.stop()));
   return tree.ref('fake/kernel-0', KernelActor);
 }
 

@@ -283,10 +283,12 @@ it('an address that is taken is said so', async () => {
 });
 
 describe('leave', () => {
-  it('that takes effect after it was rejected still hands the group over', async () => {
+  // At about a third of all moments the leader still suspects its heir when the decision comes.
+  const moments = Array.from({ length: 10 }, (_, n) => 1_000 + 130 * n);
+  it.each(moments)('at %i ms, rejected and then decided, hands the group over', async (ms) => {
     const { machines, nodes } = await started(['a', 'b', 'c']);
     const [a, b] = nodes as [Cluster, Cluster];
-    await machines.time.run(1_000);
+    await machines.time.run(ms);
     await machines.crash('c');
     const left = a.leave();
     await machines.pass(a.consensus.read().then(() => machines.network.cut('a', 'b')));

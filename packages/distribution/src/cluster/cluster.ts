@@ -3,8 +3,10 @@ import type { Consensus } from '../contract.js';
 import { openPort } from '../links/port.js';
 import type { Port } from '../links/port.js';
 import { swimNode } from '../membership/swim-node.js';
+import type { SwimNode } from '../membership/swim-node.js';
 import { MessageLinks } from '../message-links.js';
 import { raft } from '../raft/raft.js';
+import type { RaftOptions } from '../raft/raft-options.js';
 import { ClusterNode } from './cluster-node.js';
 import { Entrance } from './entrance.js';
 import { decodeMessage, encodeMessage } from './messages.js';
@@ -89,6 +91,18 @@ interface Receiver {
   failed(address: string, error: unknown): void;
 }
 
+/** What the log's group learns of other nodes from gossip. */
+function othersOf(swim: SwimNode): Pick<RaftOptions, 'addressOf' | 'isAlive' | 'contacts'> {
+  const { id } = swim;
+  return {
+    addressOf: (other) => swim.member(other)?.address,
+    // Who has left hears no refutation (SWIM-4), and hands the group over to those who answer it.
+    isAlive: (other) => swim.state === 'removed' || swim.member(other)?.state === 'alive',
+    contacts: () => swim.members().filter((other) => other.state === 'alive' && other.id !== id)
+      .map((other) => other.id),
+  };
+}
+
 async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Cluster> {
   const { id, clock, timers, random, storage, discovery } = options;
   const endMs = clock.monotonicMs() + options.joinMs;
@@ -133,10 +147,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     ...options.compaction,
     id, founders, joinedEntry, storage, clock, timers, random,
     address: port.address,
-    addressOf: (other) => swim.member(other)?.address,
-    isAlive: (other) => swim.member(other)?.state === 'alive',
-    contacts: () => swim.members().filter((other) => other.state === 'alive' && other.id !== id)
-      .map((other) => other.id),
+    ...othersOf(swim),
     // A later disk has joined at a later index, and none sees so many boots.
     earlierBoots: joinedIndex * BOOTS_PER_DISK,
     transport: port.service('raft'),

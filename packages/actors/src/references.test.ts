@@ -23,6 +23,7 @@ const Box = actor(import.meta.url, 'Box', {
     put: value<unknown>(),
     echo: reply(value<unknown>(), value<unknown>()),
     hold: value<unknown>(),
+    show: value<unknown>(),
     stop: {},
   },
   receive: {
@@ -40,6 +41,7 @@ const Box = actor(import.meta.url, 'Box', {
       });
       got.push(message.value);
     },
+    show: (_self, message) => void got.push(message),
     stop: (self) => self.stop(),
   },
 });
@@ -57,6 +59,7 @@ const Sender = actor(import.meta.url, 'Sender', {
     put: { to: ref<typeof Box>() },
     putShared: { to: ref<typeof Chest>() },
     hold: { to: ref<typeof Box>() },
+    show: { to: ref<typeof Box>() },
     echo: { to: ref<typeof Box>() },
     stopFirst: { to: ref<typeof Box>() },
   },
@@ -69,6 +72,9 @@ const Sender = actor(import.meta.url, 'Sender', {
     },
     hold: (_self, { to }) => {
       for (const one of given) to.tell.hold(one);
+    },
+    show: (_self, { to }) => {
+      for (const one of given) to.tell.show(one);
     },
     echo: (_self, { to }) => {
       for (const one of given) {
@@ -282,6 +288,14 @@ test('REFERENCE-6: values in a row share slots, and each comes as it was given',
     expect(got.map((one, n) => one === given[n])).toEqual(given.map(() => true));
     expect(kept(system)).toEqual([0, 0]);
   }
+});
+
+test.each<Checks>(['development', 'off'])('TURN-3: a view for each value, %s', async (checks) => {
+  const { system, sender, box } = staged(checks);
+  given = [{ n: 0 }, { n: 1 }, { n: 2 }];
+  sender.tell.show({ to: box });
+  await system.settle();
+  expect(new Set(got).size).toBe(given.length);
 });
 
 test('REFERENCE-3: a value may be dropped twice, and the slot has no value then', () => {

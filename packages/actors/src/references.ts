@@ -17,8 +17,8 @@
  * REFERENCE-5: with development checks a value is refused as on its way to another worker, and
  *   frozen. Without them it is not looked at.
  * REFERENCE-6: the payload is one word, the message's position in its series (series.ts). The
- *   values behind the first are in an array of that series: a new value costs V8 less there than in
- *   an old table.
+ *   values of a series are in an array of its own: a new value costs V8 less there than in an old
+ *   table.
  */
 import { indexOfId } from './actor-id.js';
 import type { Checks } from './contract/system.js';
@@ -27,6 +27,7 @@ import { ActorsError } from './errors.js';
 import { ActorBlock } from './layouts.js';
 import { LentMemory } from './lent-memory.js';
 import { BY_REFERENCE } from './phases.js';
+import { SERIES_MAX } from './series.js';
 import type { ActorThread } from './thread.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
@@ -38,12 +39,15 @@ export const ABSENT: unique symbol = Symbol('absent');
 /** Words of a payload (REFERENCE-6). */
 export const REFERENCE_WORDS = 1;
 
+/** Copied for each series: an array that grows is copied three times. */
+const NO_VALUES: readonly unknown[] = Array.from({ length: SERIES_MAX }, () => ABSENT);
+
 /** See the file's header. */
 export class References {
   /** By slot. Public for generated code. */
   readonly values: unknown[] = [];
-  /** By slot: the values of a series but the first. */
-  private readonly followers: (unknown[] | undefined)[] = [];
+  /** By slot: the values of a series, by position. Public for generated code. */
+  readonly series: (unknown[] | undefined)[] = [];
   /** Whether values are checked and frozen. */
   readonly isChecked: boolean;
   /** A value by reference could hold a part of it, and outlive it (LENT-2). */
@@ -80,14 +84,16 @@ export class References {
     const { values } = this;
     while (values.length <= slot) {
       values.push(ABSENT);
-      this.followers.push(undefined);
+      this.series.push(undefined);
     }
     values[slot] = value;
   }
 
-  /** Keeps the value of the next message of a slot's series. */
-  follow(slot: number, value: unknown): void {
-    (this.followers[slot] ??= []).push(value);
+  /** Makes room for the values of a slot's series. */
+  beginSeries(slot: number): void {
+    const series = NO_VALUES.slice();
+    series[0] = this.values[slot];
+    this.series[slot] = series;
   }
 
   /** A value of a slot, which keeps it. @throws ActorsError ACTORS_VALUE_INVALID (REFERENCE-2) */
@@ -101,19 +107,19 @@ export class References {
         'a value by reference is not on the thread that handles its message',
       );
     }
-    return position === 0 ? value : (this.followers[slot] as unknown[])[position - 1];
+    return position === 0 ? value : (this.series[slot] as unknown[])[position];
   }
 
   /** Forgets the values of a slot (REFERENCE-3). */
   drop(slot: number): void {
     if (slot >= this.values.length) return;
     this.values[slot] = ABSENT;
-    this.followers[slot] = undefined;
+    this.series[slot] = undefined;
   }
 
   /** Values that are kept. */
   get count(): number {
-    const firsts = this.values.filter((value) => value !== ABSENT).length;
-    return this.followers.reduce((sum, series) => sum + (series?.length ?? 0), firsts);
+    const all = this.values.flatMap((value, slot) => this.series[slot] ?? [value]);
+    return all.filter((value) => value !== ABSENT).length;
   }
 }

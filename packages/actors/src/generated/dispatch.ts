@@ -8,6 +8,8 @@
  *   then its activation holds the view, and the next message gets another (ACTORS-O8). A view that
  *   can reply is pointed at slot 0, where nobody asks, before its request's slot is released. So a
  *   late reply is ignored. With development checks every view ends so (VIEW-1), at EXPIRED.
+ * TURN-3: a value has a view of its own. One that is used again would keep the last value alive,
+ *   and to store a new object in an old one is a call in V8.
  */
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
@@ -165,25 +167,28 @@ function takeOf(mail: Mailboxes): string {
     ${giveCredit(mail)}`;
 }
 
-/** Statements that run the handler of message `n` for the payload at word `payload`. */
+/**
+ * Statements that run the handler of message `n` for the payload at word `payload`.
+ * @param readValue sets `view.value`, if the message is a value
+ */
 export function handleOf(
   scope: DispatchScope,
   { refs, isValue, isLent, isReply }: DispatchedMessage,
   n: number,
   held: string,
+  readValue: string = valueOf(isLent),
 ): string {
   const { isChecked } = scope.references;
   const nowhere = isChecked ? EXPIRED : scope.payloadWord(0);
-  return `const view = kept.view${n};
+  const renew = isValue ? '' : `kept.view${n} = new View${n}();`;
+  const call = `handler${n}(self, view)`;
+  return `const view = ${isValue ? `new View${n}()` : `kept.view${n}`};
     view.at = payload;
     ${refs.map((offset) => requireOf(scope.mail, offset)).join(' ')}
-    ${isValue ? valueOf(isLent) : ''}
-    ${isReply ? replyCall(n, nowhere) : `const result = handler${n}(self, view);`}
-    if (result !== undefined && isHeld(result)) {
-      kept.view${n} = new View${n}();
-      ${held}
-    }
-    ${isReply ? closeCall(n) : ''}
+    ${isValue ? readValue : ''}
+    ${isReply ? replyCall(call, `view.at = ${nowhere}; ${renew}`) : `const result = ${call};`}
+    if (result !== undefined && isHeld(result)) { ${renew} ${held} }
+    ${isReply ? closeCall(renew) : ''}
     ${isReply || isChecked ? `view.at = ${nowhere};` : ''}`;
 }
 
@@ -215,17 +220,12 @@ function requireOf(mail: Mailboxes, word: number): string {
 }
 
 /** Who ends without a reply may still hold the view: the next request gets another. */
-function closeCall(n: number): string {
-  return `if (words[at + ${slot.askThread}] !== 0) {
-    scope.endUnanswered(slot);
-    kept.view${n} = new View${n}();
-  }`;
+function closeCall(renew: string): string {
+  return `if (words[at + ${slot.askThread}] !== 0) { scope.endUnanswered(slot); ${renew} }`;
 }
 
-function replyCall(n: number, nowhere: number): string {
-  return `let result;
-    try { result = handler${n}(self, view); }
-    catch (error) { view.at = ${nowhere}; kept.view${n} = new View${n}(); throw error; }`;
+function replyCall(call: string, onThrow: string): string {
+  return `let result; try { result = ${call}; } catch (error) { ${onThrow} throw error; }`;
 }
 
 /** True for what a handler returned that has not ended yet. */

@@ -269,13 +269,16 @@ export function referenceTeller(
   isReply: boolean,
 ): Teller {
   const { mail } = scope;
+  const { values, series, lent } = references;
   const form = formOf(message | BY_REFERENCE, 0);
-  const follow = 'words[at] = position; references.follow(slot, value);';
+  const follow = `words[at] = position;
+    if (position === 1) references.beginSeries(slot);
+    series[slot][position] = value;`;
   const unlessJoined =
     `if (${own.seriesLow} !== low || lent.isLending || join(low, high, value) !== true)`;
   return compileIn(
     scope,
-    { ...postNames(scope), references, values: references.values, lent: references.lent },
+    { ...postNames(scope), references, values, series, lent },
     `function join(low, high, value) {
       ${joinOf(mail, message | BY_REFERENCE, REFERENCE_WORDS, follow)}
     }

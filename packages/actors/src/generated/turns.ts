@@ -15,7 +15,7 @@ import { Phase } from '../phases.js';
 import { AHEAD_MAX } from '../run-queue.js';
 import { compileIn } from './compile.js';
 import { dispatchNames, dispatchOf, handleOf, messageNames } from './dispatch.js';
-import type { DispatchedMessage, DispatchScope, HeldHandler } from './dispatch.js';
+import type { DispatchedMessage, DispatchExits, DispatchScope, HeldHandler } from './dispatch.js';
 import { HANDOFF_WORDS, openOf, Relayed, relayOf } from './handoffs.js';
 import { frontAt, topAt } from './lists.js';
 import {
@@ -86,7 +86,7 @@ export function compileTurns<S>(
   const { words, mail, references: { isChecked } } = scope;
   const self = StateView === undefined ? ISOLATE_SELF : sharedSelf(isChecked);
   const views = (statement: (n: number) => string): string =>
-    dispatched.map((_, n) => statement(n)).join(' ');
+    dispatched.map(({ isValue }, n) => (isValue ? '' : statement(n))).join(' ');
   const held = `${self.renew} worker.hold(index, self, { result, view }, reductions);`;
   const stopped = `self.stopRequested = false; ${self.leave} worker.stop(index);`;
   const kept: object = Object.create({});
@@ -102,14 +102,7 @@ export function compileTurns<S>(
     `return function runSeries(given, index, slot, left) {
       ${prologue}
       const self = ${StateView === undefined ? 'given' : 'kept.self'};
-      const block = ${blockOf(mail, 'index')};
-      const at = ${slotWord(mail, slotIn(mail, 'slot'))};
-      let reductions = left | 0;
-      ${seriesOf(mail, {
-        stride: dispatched[n].stride,
-        handle: handleOf(scope, dispatched[n], n, `${held} return -1;`),
-        after: `if (self.stopRequested === true) { ${stopped} return -1; }`,
-      })}
+      ${seriesBodyOf(scope, dispatched[n], n, { held, stopped })}
     };`,
   ));
   const allowSeries = `${own.seriesMask} = ${code.returned === undefined ? -1 : 0};`;
@@ -146,6 +139,27 @@ export function compileTurns<S>(
     }
     return { run: runTurns, compileRelay, abort };`,
   );
+}
+
+/** Statements that handle the series of message `n` in `slot`, with `left` reductions. */
+function seriesBodyOf(
+  scope: DispatchScope,
+  message: DispatchedMessage,
+  n: number,
+  { held, stopped }: DispatchExits,
+): string {
+  const { mail } = scope;
+  // Only values by reference make series (REFERENCE-6). `position` has gone on to the next.
+  const readValue = 'view.value = values[position - 1];';
+  return `const block = ${blockOf(mail, 'index')};
+    const at = ${slotWord(mail, slotIn(mail, 'slot'))};
+    let reductions = left | 0;
+    ${message.isValue ? 'const values = references.series[slot];' : ''}
+    ${seriesOf(mail, {
+      stride: message.stride,
+      handle: handleOf(scope, message, n, `${held} return -1;`, readValue),
+      after: `if (self.stopRequested === true) { ${stopped} return -1; }`,
+    })}`;
 }
 
 /** Statements that run the handler for the `form` of a hand-off. */

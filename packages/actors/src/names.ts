@@ -27,7 +27,6 @@ export interface NamesHome extends RefHome {
   readonly askTimeoutMs: number;
   makeRef(low: number, high: number): ActorRefObject;
   describe(low: number): string;
-  programFor(behaviour: AnyBehaviour): number;
 }
 
 interface Wait {
@@ -145,7 +144,6 @@ export class Names implements NameRegistry {
   #find<B extends AnyBehaviour>(key: NameKey, behaviour: B): ActorRef<B> | undefined {
     const found = this.#table.find(key);
     if (found === undefined) return undefined;
-    this.#home.programFor(behaviour);
     const ref = this.#home.makeRef(found.low, found.high);
     const fits = this.#home.isBehaviour(this.#home.behaviourOf(found.low, found.high), behaviour);
     // An actor that has ended meanwhile may have left its block to one of another behaviour.

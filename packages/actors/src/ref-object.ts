@@ -25,6 +25,7 @@ export interface RefHome {
   idOf(low: number, high: number): ActorId;
   behaviourName(behaviour: number): string;
   isBehaviour(behaviour: number, candidate: AnyBehaviour): boolean;
+  programFor(behaviour: AnyBehaviour): number;
 }
 
 /** What rejects, of a ref whose actor had ended before anything was known of it. */
@@ -117,6 +118,8 @@ export class ActorRefObject implements ActorRef {
         `${this.behaviour}#${indexOfId(this.low)} does not behave as ${behaviour.name}`,
       );
     }
+    // A ref that was looked up without a behaviour may be the first of it on this thread.
+    this.home.programFor(behaviour);
     return this as ActorRef<unknown> as ActorRef<B>;
   }
 }

@@ -39,3 +39,9 @@ test.each(['field', 'value'])('UNKNOWN-1: such a ref in a %s fails its use alone
   }).toEqual([expect.stringMatching(/exports no behaviour under the name Absent$/)]);
   expect(user.alive).toBe(true);
 });
+
+test('`as` makes a ref usable on a thread that has not met its behaviour', () => {
+  const system = steppedSystem({ behaviours: [] });
+  const other = system.on(1, system.spawn(0, User)).as(User);
+  expect(use(other)).toBe('object');
+});

@@ -47,9 +47,7 @@ export class TreeHandle {
     if (node === undefined || node.kind !== 'actor')
       throw invalid(`the tree ${this.name} has no actor at ${path}`);
     const ref = thread.makeRef(node.words.low, node.words.high);
-    if (behaviour === undefined) return ref;
-    thread.programFor(behaviour);
-    return ref.as(behaviour) as ActorRef;
+    return behaviour === undefined ? ref : (ref.as(behaviour) as ActorRef);
   }
 
   supervisor(path: string, behaviour?: AnyBehaviour): TreeHandle {

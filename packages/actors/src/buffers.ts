@@ -47,9 +47,10 @@ class BufferHandle implements OwnedBuffer {
   }
 
   read<T>(use: (bytes: Uint8Array) => T): T {
-    const { bytes, heap } = this.#thread;
+    const { bytes, heap, references: { lent } } = this.#thread;
     const at = heap.byteOffset(this.#block());
-    return this.during(() => withBytes(bytes.subarray(at, at + this.sizeBytes), use));
+    const view = bytes.subarray(at, at + this.sizeBytes);
+    return this.during(() => lent.during(() => withBytes(view, use)));
   }
 
   write(change: (bytes: Uint8Array) => unknown): void {

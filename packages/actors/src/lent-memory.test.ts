@@ -80,3 +80,33 @@ test('LENT-1: memory is back when its message goes back to another worker', asyn
   expect(system.exits).toMatchObject([{ text: 'with lent memory' }]);
   expect(system.workers[1]?.thread.references.lent.isLending).toBe(false);
 });
+
+export const Filler = actor(import.meta.url, 'Filler', {
+  init: (self) => ({ keeper: self.spawn(Keeper) }),
+  messages: { scratch: {}, buffer: {} },
+  receive: {
+    scratch: (self) => {
+      for (const byte of [1, 2])
+        self.scratch(1, (bytes) => self.state.keeper.tell.keep(bytes.fill(byte)));
+    },
+    buffer: (self) => {
+      for (const byte of [1, 2]) {
+        const buffer = self.allocate(1);
+        buffer.write((bytes) => bytes.fill(byte));
+        buffer.read((bytes) => self.state.keeper.tell.keep(bytes));
+        buffer.free();
+      }
+    },
+  },
+});
+
+test.each([
+  ['scratch', 'development'], ['scratch', 'off'], ['buffer', 'development'], ['buffer', 'off'],
+] as const)('LENT-2: bytes of a %s are passed on as a copy, checks %s', async (way, checks) => {
+  kept.length = 0;
+  const system = steppedSystem({ behaviours: [Filler, Keeper], workers: 1, checks });
+  system.spawn(0, Filler).tell[way]();
+  await system.settle();
+  expect(kept).toEqual([Uint8Array.of(1), Uint8Array.of(2)]);
+  expect(system.workers[0]?.thread.references.lent.isLending).toBe(false);
+});

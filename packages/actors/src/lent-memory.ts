@@ -4,7 +4,7 @@
  * LENT-1: memory is used again only after a transfer, which leaves every view of it without bytes.
  *   So a handler that keeps one sees nothing in it, and never the bytes of another message.
  * LENT-2: while memory is lent, this thread's actors send no value by reference: what is passed on
- *   is a copy, which lasts.
+ *   is a copy, which lasts. So too while a function has the bytes of a buffer, or scratch.
  */
 import { BLOCK_BYTES_MAX } from '@ganglion/memory';
 
@@ -16,10 +16,21 @@ export class LentMemory {
   readonly #free: ArrayBuffer[] = [];
   /** By the slot of the message that is read there. */
   readonly #lent = new Map<number, ArrayBuffer>();
+  #loans = 0;
 
   /** True while a handler has some. */
   get isLending(): boolean {
-    return this.#lent.size > 0;
+    return this.#loans > 0;
+  }
+
+  /** Runs code of a user that has bytes which will be another's (LENT-2). */
+  during<T>(run: () => T): T {
+    this.#loans += 1;
+    try {
+      return run();
+    } finally {
+      this.#loans -= 1;
+    }
   }
 
   /** A copy of a slot's payload that lasts until `end`. */
@@ -27,6 +38,7 @@ export class LentMemory {
     this.end(slot);
     const memory = this.#free.pop() ?? new ArrayBuffer(BLOCK_BYTES_MAX);
     this.#lent.set(slot, memory);
+    this.#loans += 1;
     Buffer.from(memory).fill(payload, 0, payload.length);
     return new Uint8Array(memory, 0, payload.length);
   }
@@ -36,6 +48,7 @@ export class LentMemory {
     const memory = this.#lent.get(slot);
     if (memory === undefined) return;
     this.#lent.delete(slot);
+    this.#loans -= 1;
     const free = structuredClone(memory, { transfer: [memory] });
     if (this.#free.length < FREE_MAX) this.#free.push(free);
   }

@@ -154,7 +154,8 @@ export class ActorSelf implements NameRegistry, Relating {
   }
 
   scratch<T>(sizeBytes: number, use: (bytes: Uint8Array) => T): T {
-    return this.home.thread.scratch(sizeBytes, use);
+    const { thread } = this.home;
+    return thread.references.lent.during(() => thread.scratch(sizeBytes, use));
   }
 
   /** Its actor goes on on another worker: what this one changed would be lost. */

@@ -211,6 +211,8 @@ export type FromControl =
 
 /** Control thread to a worker. */
 export type ToWorker =
+  /** The answer to a successor's `ready` (WORKERS-7). */
+  | { readonly kind: 'run' }
   | { readonly kind: 'stop' }
   | { readonly kind: 'answer'; readonly answer: Answer }
   | { readonly kind: 'inDoubt'; readonly reply: ReplyInDoubt }

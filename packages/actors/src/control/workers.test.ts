@@ -24,6 +24,7 @@ const Idle = actor('file:///idle.js', 'Idle', {
 /** A worker's thread that a test plays. */
 interface Played {
   readonly data: WorkerData;
+  readonly heard: readonly ToWorker['kind'][];
   say(message: FromWorker): void;
   exit(): void;
 }
@@ -43,9 +44,11 @@ function staged() {
   const start = ({ data }: ThreadOptions, handler: ThreadHandler): Thread => {
     const { worker } = data as WorkerData;
     const say = (message: FromWorker): void => handler.onMessage(message);
-    started.push({ data: data as WorkerData, say, exit: () => handler.onExit(7) });
+    const heard: ToWorker['kind'][] = [];
+    started.push({ data: data as WorkerData, heard, say, exit: () => handler.onExit(7) });
     const post = (message: unknown): void => {
       const told = message as ToWorker;
+      heard.push(told.kind);
       if (told.kind !== 'look' || silent.has(worker)) return;
       if (told.doubt !== undefined) looks.push([worker, told.doubt.actor, told.doubt.slot]);
       const found = !elusive.has(told.doubt?.actor);
@@ -197,4 +200,15 @@ test('WORKERS-6: the third successor in a row that is never ready ends the syste
   await time.run(1_000_000);
   expect(lost).toEqual(['a successor was not ready after 65000 ms']);
   expect(started).toHaveLength(5);
+});
+
+test('WORKERS-7: a successor that is ready when it is being ended runs no turn', async () => {
+  const { started, time } = staged();
+  started[0]?.exit();
+  time.advance(25_000);
+  started[2]?.say({ kind: 'ready' });
+  await time.run(0);
+  expect(started[3]?.data.death).toEqual(started[2]?.data.death);
+  started[3]?.say({ kind: 'ready' });
+  expect(started.map(({ heard }) => heard)).toEqual([[], [], [], ['run']]);
 });

@@ -14,6 +14,8 @@
  * WORKERS-6: a successor that is not ready in time is ended as stuck, since it runs code of a user
  *   (modules, a tracer) where no watchdog looks. Each next one has more time; after
  *   STUCK_SUCCESSORS_MAX the system gives up, for all other successions wait meanwhile.
+ * WORKERS-7: a successor handles no mail until it is told to, and one that is being ended is not
+ *   told. Else an actor in its turn would be blamed for a time limit that ended a moment before.
  */
 import type { Clock, Thread, Threads, Timer, Timers } from '@ganglion/runtime/contract';
 import type { ExitReason } from '../contract/behaviour.js';
@@ -205,7 +207,9 @@ export class Workers {
   #started(worker: number): void {
     const death = this.#succession;
     if (death?.worker === worker) {
+      if (this.#causes[worker] !== undefined) return;
       this.#succession = undefined;
+      this.#threads[worker]?.post({ kind: 'run' } satisfies ToWorker);
       this.#parts.onSuccession(worker);
       for (const doubt of death.doubts) this.#queueDoubt(doubt, true);
       this.#succeedNext();

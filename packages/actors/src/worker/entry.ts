@@ -89,7 +89,12 @@ const begun =
   death === undefined
     ? Promise.resolve()
     : new Succession({ thread, scheduler, death, pause }).run();
+let onRun: (() => void) | undefined;
 const receive = (message: ToWorker): void => {
+  if (message.kind === 'run') {
+    onRun?.();
+    return;
+  }
   // Actors terminate while the loop still runs, because terminate may wait for replies.
   if (message.kind === 'stop') {
     void scheduler.lives.endAll('shutdown').finally(() => loop.stop());
@@ -117,6 +122,7 @@ process.on('uncaughtException', tell);
 try {
   await begun;
   post({ kind: 'ready' });
+  if (death !== undefined) await new Promise<void>((resolve) => { onRun = resolve; });
   await loop.run();
   // The signals of the trees that were stopped before this worker.
   scheduler.step(0);

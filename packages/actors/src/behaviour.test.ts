@@ -99,10 +99,20 @@ void actor('file:///a.js', 'A', {
   receive: { *go(_self, _message) { yield 'all'; } },
 });
 
+function neverDeclared(): void {
+  const idle = { init: () => 0, messages: {}, receive: {} };
+  actor('file:///a.js', 'A', { ...idle, snapshot: (n) => [n], restore: (_self, [n]) => n });
+  // @ts-expect-error a snapshot that nothing restores
+  actor('file:///a.js', 'A', { ...idle, snapshot: () => 0 });
+  // @ts-expect-error nothing to restore from
+  actor('file:///a.js', 'A', { ...idle, restore: () => 0 });
+}
+
 describe('actor', () => {
   test('describes messages, and nothing else is a behaviour', () => {
     expect(neverCalled).toBeTypeOf('function');
     expect(neverSpawned).toBeTypeOf('function');
+    expect(neverDeclared).toBeTypeOf('function');
     expect(Counter.messages.increment).toEqual({ by: { kind: 'u32' } });
     expect(Room.messages.find).toEqual({
       kind: 'reply',

@@ -14,6 +14,10 @@ import { ActorsError } from './errors.js';
 type FirstState<F extends Fields> =
   keyof F extends never ? Record<string, never> : Partial<StateView<F>>;
 
+type BothOrNeither =
+  | { readonly snapshot: unknown; readonly restore: unknown }
+  | { readonly snapshot?: never; readonly restore?: never };
+
 /**
  * Declares a behaviour. `module` is the `import.meta.url` of the module that exports the result
  * under `name`.
@@ -28,7 +32,7 @@ export function actor<const F extends Fields, const M extends Messages>(
 export function actor<S, A, const M extends Messages, V = unknown>(
   module: string,
   name: string,
-  definition: IsolateDefinition<S, A, M, V>,
+  definition: IsolateDefinition<S, A, M, V> & BothOrNeither,
 ): Behaviour<M, unknown extends A ? undefined : A>;
 export function actor(
   module: string,

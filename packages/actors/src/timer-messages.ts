@@ -27,6 +27,8 @@ const {
 
 /** What one call of `after` or `every` was given. */
 export interface TimerRequest {
+  /** The `self` that was called: its incarnation may end before the message is named. */
+  readonly maker: { readonly isOver: boolean };
   readonly low: number;
   readonly high: number;
   readonly targetLow: number;

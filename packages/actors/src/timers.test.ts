@@ -131,6 +131,9 @@ const Waiter = actor(import.meta.url, 'Waiter', {
     cancel: (self) => note(`cancelled ${self.cancel(self.state.timer)}`),
     stale: (self) => {
       void pass.passed.then(() => attempt(() => self.after(1, self.ref).once()));
+      // As of `self.after(…).tick(await …)`.
+      const later = self.after(1, self.ref);
+      void pass.passed.then(() => attempt(() => later.once()));
     },
     crash: () => {
       throw new Error('crash');
@@ -474,8 +477,8 @@ describe('TIMERS-7: the end of an incarnation', () => {
     await live(30);
     expect(waiter.incarnation).toBe(3);
     expect(log).toEqual([]);
-    // Of terminate and of the promise of the first incarnation.
-    expect(codes()).toEqual(['ACTORS_EXITED', 'ACTORS_EXITED']);
+    // Of terminate and of the promises of the first incarnation.
+    expect(codes()).toEqual(['ACTORS_EXITED', 'ACTORS_EXITED', 'ACTORS_EXITED']);
     expect(String(errors[1])).toContain('Waiter#1 has ended, so it gets no timer');
     expect([used(), slotsTaken()]).toEqual([0, 0]);
   });

@@ -41,6 +41,8 @@ const LOW_RANGE = 2 ** 32;
 /** Refusals are told together. */
 const REPORT_MS = 100;
 
+type Maker = IdWords & TimerRequest['maker'];
+
 /** Told how many messages were refused, and why the last one was. */
 export type RefusedListener = (count: number, text: string) => void;
 
@@ -71,7 +73,7 @@ export class ActorTimers {
   }
 
   /** What `after` and `every` of an actor return. */
-  later({ low, high }: IdWords, delayMs: number, to: ActorRef, isInterval: boolean): LaterObject {
+  later(maker: Maker, delayMs: number, to: ActorRef, isInterval: boolean): LaterObject {
     if (!Number.isInteger(delayMs) || delayMs < 1 || delayMs > TIMER_MAX_MS) {
       throw new ActorsError(
         'ACTORS_OPTION_INVALID',
@@ -89,8 +91,9 @@ export class ActorTimers {
     const program = this.thread.programAt(behaviour, to.low);
     const Later = (this.classes[behaviour] ??= laterClass(this.thread, program, (...given) =>
       this.make(...given)));
+    const { low, high } = maker;
     const { low: targetLow, high: targetHigh } = to;
-    return new Later({ low, high, targetLow, targetHigh, delayMs, isInterval });
+    return new Later({ maker, low, high, targetLow, targetHigh, delayMs, isInterval });
   }
 
   /** What an actor that has ended gets for `after` and `every`. */
@@ -163,7 +166,7 @@ export class ActorTimers {
 
   private make(request: TimerRequest, compose: Opener, payload: unknown): number {
     const { low, high, targetLow, targetHigh, delayMs, isInterval } = request;
-    if (!this.owns(low, high)) throw this.ofEnded(low);
+    if (request.maker.isOver || !this.owns(low, high)) throw this.ofEnded(low);
     const record = this.records.take();
     if (record === 0) {
       throw new ActorsError(

@@ -213,6 +213,8 @@ export type FromControl =
 export type ToWorker =
   /** The answer to a successor's `ready` (WORKERS-7). */
   | { readonly kind: 'run' }
+  /** End your actors, and go on with your loop (WORKERS-8). */
+  | { readonly kind: 'end' }
   | { readonly kind: 'stop' }
   | { readonly kind: 'answer'; readonly answer: Answer }
   | { readonly kind: 'inDoubt'; readonly reply: ReplyInDoubt }
@@ -222,6 +224,7 @@ export type ToWorker =
 /** A worker to the control thread. */
 export type FromWorker =
   | { readonly kind: 'ready' }
+  | { readonly kind: 'ended' }
   | { readonly kind: 'looked'; readonly request: number; readonly found: boolean }
   /** What its handlers ask of supervisors; forgotten if it dies. */
   | { readonly kind: 'requests'; readonly requests: readonly TreeRequest[] }

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { child, createActorSystem, supervisor } from '@ganglion/actors';
 import type { ActorRef, ActorSystem, ActorSystemOptions, SystemEvent } from '@ganglion/actors';
+import { bytesOf, createHostArena } from '@ganglion/memory';
 import { nodeClock } from '@ganglion/runtime';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 
@@ -18,8 +19,8 @@ const dist = new URL('../dist/fixtures/', import.meta.url);
 const load = async (name: string): Promise<object> =>
   (await import(new URL(name, dist).href)) as object;
 const {
-  absent, Caller, Counter, Cruncher, Journal, Member, Rival, Room, Sink, Sleeper, Source, Spinner,
-  Umpire,
+  absent, Auditor, Caller, Counter, Cruncher, Journal, Member, Rival, Room, Sink, Sleeper, Source,
+  Spinner, Umpire,
 } = {
   ...(await load('counter.js')),
   ...(await load('traffic.js')),
@@ -610,4 +611,13 @@ describe('ACTORS-T2: an idle system with far timers', () => {
     expect(share).toBeLessThan(0.01);
     expect({ idle, asked }).toEqual({ idle: [0, 0], asked: [0, 1] });
   });
+});
+
+test('WORKERS-8: at a stop, a terminate has its reply from another worker', async () => {
+  const arena = createHostArena({ id: 1, sizeBytes: 1 });
+  const system = await start({ arenas: [arena] });
+  const counter = system.spawn(Counter, { count: 7 }, { worker: 1 });
+  await system.spawn(Auditor, counter, { worker: 0 }).ask.ready();
+  await system.stop();
+  expect(bytesOf(arena)[0]).toBe(7);
 });

@@ -16,6 +16,7 @@
  *   STUCK_SUCCESSORS_MAX the system gives up, for all other successions wait meanwhile.
  * WORKERS-7: a successor handles no mail until it is told to, and one that is being ended is not
  *   told. Else an actor in its turn would be blamed for a time limit that ended a moment before.
+ * WORKERS-8: no worker stops before all have ended their actors: a terminate may ask on another.
  */
 import type { Clock, Thread, Threads, Timer, Timers } from '@ganglion/runtime/contract';
 import type { ExitReason } from '../contract/behaviour.js';
@@ -128,9 +129,11 @@ export class Workers {
 
   /** Stops all of them. */
   async stop(): Promise<void> {
-    await Promise.all(
-      this.#threads.map((thread, worker) => thread && this.#stopWorker(thread, worker)),
-    );
+    for (const kind of ['end', 'stop'] as const) {
+      await Promise.all(
+        this.#threads.map((thread, worker) => thread && this.#stopWorker(thread, worker, { kind })),
+      );
+    }
   }
 
   get #count(): number {
@@ -189,6 +192,9 @@ export class Workers {
         return;
       case 'requests':
         for (const request of message.requests) this.#asked(worker, request);
+        return;
+      case 'ended':
+        this.#onStopped[worker]?.();
         return;
       case 'stopped':
         void this.#threads[worker]?.terminate();
@@ -353,15 +359,14 @@ export class Workers {
     });
   }
 
-  #stopWorker(thread: Thread, worker: number): Promise<void> {
+  #stopWorker(thread: Thread, worker: number, step: ToWorker): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#parts.timers.after(STOP_LIMIT_MS, () => void thread.terminate());
       this.#onStopped[worker] = () => {
         timer.cancel();
         resolve();
       };
-      const stop: ToWorker = { kind: 'stop' };
-      thread.post(stop);
+      thread.post(step);
     });
   }
 }

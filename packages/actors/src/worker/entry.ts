@@ -96,6 +96,10 @@ const receive = (message: ToWorker): void => {
     return;
   }
   // Actors terminate while the loop still runs, because terminate may wait for replies.
+  if (message.kind === 'end') {
+    void scheduler.lives.endAll('shutdown').finally(() => post({ kind: 'ended' }));
+    return;
+  }
   if (message.kind === 'stop') {
     void scheduler.lives.endAll('shutdown').finally(() => loop.stop());
     return;

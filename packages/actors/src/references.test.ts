@@ -266,6 +266,15 @@ describe('REFERENCE-5', () => {
     expect(kept(system)).toEqual([0, 0]);
   });
 
+  test('what a full mailbox refuses is not frozen: its sender may add to it', async () => {
+    const { system, sender, box } = staged('development');
+    given = Array.from({ length: 300 }, () => []);
+    sender.tell.put({ to: box });
+    await system.settle();
+    expect(outcomes).toContain('ACTORS_MAILBOX_FULL');
+    expect(given.map((one) => Object.isFrozen(one))).toEqual(outcomes.map((one) => one === 'sent'));
+  });
+
   test('without checks a value is neither refused nor frozen', async () => {
     const { system, sender, box } = staged('off');
     given = [() => 1, { a: [1] }];

@@ -71,7 +71,8 @@ export class References {
     if (!isHere || this.lent.isLending) return thread.openValue(low, high, message, value);
     if (this.isChecked) {
       thread.encode(value, () => thread.describe(low));
-      deepFreeze(value);
+      // What is refused stays its sender's. Not after `open`: to freeze may throw.
+      if (thread.mail.roomOf(low, high) > 0) deepFreeze(value);
     }
     const slot = thread.mail.open(low, high, message | BY_REFERENCE, 0);
     thread.words[thread.payloadWord(slot)] = 0;

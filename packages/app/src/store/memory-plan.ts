@@ -81,6 +81,8 @@ export interface MemoryNeeds {
   readonly programs: readonly KernelPrograms[];
   /** Whether the state stays on the device between steps; there is one kernel actor then. */
   readonly isResident: boolean;
+  /** Whether the cpu backend computes without native kernels, which have scratch of their own. */
+  readonly isPlain: boolean;
 }
 
 /** Id of the run's arena. */
@@ -142,7 +144,7 @@ function alignUp(bytes: number): number {
 
 function placeBlocks(cursor: Cursor, needs: MemoryNeeds): StoreBlocks {
   const { parameterSizes, states, sampleSize, count, heldOut, batch, programs } = needs;
-  const { labelsPerSample, classes, isResident } = needs;
+  const { labelsPerSample, classes, isResident, isPlain } = needs;
   const device = isResident ? new Cursor(DEVICE_ARENA) : cursor;
   const arrays = (from: Cursor): Block[] => parameterSizes.map((size) => from.takeWords(size));
   const generation = (from: Cursor): GenerationBlocks => ({
@@ -155,6 +157,8 @@ function placeBlocks(cursor: Cursor, needs: MemoryNeeds): StoreBlocks {
   });
   const batchBlocks = (): BatchBlocks =>
     ({ ...samples(batch), draws: cursor.takeWords(batch * DRAWS_WIDTH) });
+  const ownBytes = (kernel: KernelPrograms): number =>
+    (isResident ? 0 : backendBytes(kernel) + (isPlain ? scratchBytes(kernel.stage.program) : 0));
   return {
     commit: cursor.take(commitBytes(programs.length)),
     generations: [generation(cursor), generation(cursor)],
@@ -168,7 +172,7 @@ function placeBlocks(cursor: Cursor, needs: MemoryNeeds): StoreBlocks {
     predictions: cursor.takeWords(heldOut * labelsPerSample),
     kernels: programs.map((kernel) => ({
       ...placeOutputs(device, kernel, labelsPerSample * classes),
-      device: cursor.take(alignUp((isResident ? 0 : backendBytes(kernel)) + DEVICE_SLACK_BYTES)),
+      device: cursor.take(alignUp(ownBytes(kernel) + DEVICE_SLACK_BYTES)),
     })),
   };
 }
@@ -190,6 +194,16 @@ function backendBytes({ stage, update, chunks }: KernelPrograms): number {
   const temporaries = programs.map(temporaryBytes);
   // A program is compiled again before the one that it replaces is released.
   return temporaries.reduce((sum, bytes) => sum + bytes, Math.max(...temporaries));
+}
+
+/** For sums over shards that wait for their other half: one for each level of the tree. */
+function scratchBytes(program: Program): number {
+  const waiting = program.ops.map((op) =>
+    ((op.kind === 'shardMatmul' || op.kind === 'shardConv2d') && op.sum
+      ? Math.log2(op.edges.length - 1) * valueBytes(program, op.out)
+      : 0));
+  // Scratch that grows is taken beside the one before it, and a gap too small for it.
+  return 3 * waiting.reduce((most, bytes) => Math.max(most, bytes), 0);
 }
 
 function valueBytes(program: Program, value: number): number {

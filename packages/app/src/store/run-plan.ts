@@ -28,16 +28,25 @@ export interface RunPlan {
   readonly steps: number;
 }
 
+/** What of a device decides the memory of a run. */
+interface PlannedDevice {
+  /**
+   * Whether it computes in the host's memory. If not, and one kernel actor does all the work, the
+   * run is resident (decision 0016).
+   */
+  readonly hostMemory: boolean;
+  /** @default 'plain-f32', which needs the most */
+  readonly profile?: string;
+}
+
 /**
- * @param hostMemory whether the device computes in the host's memory. If not, and one kernel actor
- *   does all the work, the run is resident (decision 0016).
  * @throws AppError APP_SHAPE_MISMATCH for layers that do not fit, APP_RUN_TOO_LARGE,
  *   APP_OPTION_INVALID for more steps than a run may take.
  */
 export function planRun(
   definition: TrainingDefinition,
   workers: number,
-  { hostMemory }: { readonly hostMemory: boolean } = { hostMemory: true },
+  { hostMemory, profile = 'plain-f32' }: PlannedDevice = { hostMemory: true },
 ): RunPlan {
   const network = recordNetwork(definition);
   const { loss, optimizer, data, batch, shards, epochs, seed, precision } = definition;
@@ -67,7 +76,7 @@ export function planRun(
     programs,
     ...planMemory({
       parameterSizes, states, sampleSize, labelsPerSample: labels, classes, count, heldOut, batch,
-      programs, isResident: !hostMemory && kernels === 1,
+      programs, isResident: !hostMemory && kernels === 1, isPlain: profile === 'plain-f32',
     }),
     definitionHash: hashDefinition(definition, network),
     stepsPerEpoch: perEpoch,

@@ -67,6 +67,22 @@ describe('run plan', () => {
     expect(() => planRun(classes, 1)).toThrow(/shape \(4\), the data have 3 classes/);
   });
 
+  it.each([1, 2])('has room for the sums of wide layers in WebAssembly, kernels %i', async (n) => {
+    // The way back meets ever larger weights, so that the backend's scratch grows twice.
+    const sizes = [[1_100, 1_050], [1_050, 1_000], [1_000, 1_000], [1_000, 3]] as const;
+    const definition = define({
+      model: () => sequential(...sizes.map(([inputs, outputs]) =>
+        linear(inputs, outputs, { weight: { kind: 'zeros' } }))),
+      data: clusters({ features: 1_100, classes: 3, count: 8 }),
+      batch: 8,
+      shards: 8,
+    });
+    const { losses } = await referenceRun({ definition, kernels: n, steps: 1 });
+    expect(losses[0]).toBeCloseTo(Math.log(3), 1);
+    const native = planRun(definition, n, { hostMemory: true, profile: 'fma-f32' });
+    expect(native.sizeBytes).toBeLessThan(planRun(definition, n).sizeBytes);
+  });
+
   it('refuses a run over the limit of one arena', () => {
     const data = clusters({ features: 2 ** 20, classes: 2, count: 2 ** 12 });
     const large = define({ data, model: () => sequential(linear(2 ** 20, 2)) });

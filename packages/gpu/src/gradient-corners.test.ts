@@ -3,6 +3,7 @@ import type { Expression, Shape } from './contract.js';
 import { dropout } from './dropout.js';
 import { element, expression } from './expression.js';
 import { defineOperation } from './operation.js';
+import { sum } from './sums.js';
 import { createTape } from './tape.js';
 import type { Tape, Tensor } from './tensor.js';
 import { runOracle } from './testing/index.js';
@@ -85,6 +86,16 @@ describe('an operation of users', () => {
     expect(gradientOf([1, 2], (tape, a) => tape.add(straightThrough(tape, a), a))).toEqual([2, 2]);
     expect(gradientOf([1, 2], (tape, a) =>
       tape.add(tape.noGrad(() => straightThrough(tape, a)), a))).toEqual([1, 1]);
+  });
+
+  test('whose forward is within noGrad has its own, also as a loss and through a sum', () => {
+    const own = defineOperation({
+      name: 'own',
+      forward: (tape, a) => tape.noGrad(() => tape.relu(a)),
+      backward: (_, { upstream }) => [upstream],
+    });
+    expect(gradientOf([1, 2], (tape, a) => tape.add(sum(tape, own(tape, a)), a))).toEqual([3, 3]);
+    expect(gradientOf([1, 2], own)).toEqual([1, 1]);
   });
 
   test('has one by a part that it detaches', () => {

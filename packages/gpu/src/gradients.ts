@@ -110,7 +110,7 @@ function start({ tape, recorded, active, shards, isOfBatch, flow }: Walk, value:
   const { id, dtype } = value;
   checkDtype('gradients: losses', dtype, 'f32');
   const whole = partOf(id)?.of ?? id;
-  if (!active.has(whole) || isConstant(id)) return;
+  if (!active.has(whole) || (id !== whole && isConstant(id))) return;
   if (!isOfBatch(id) && shards > 1) {
     const message = 'gradients over several shards start at values of the batch; value ' +
       `${id} depends on parameters alone: add it to one of the batch`;

@@ -28,7 +28,9 @@ export class TapeViews implements Pick<Tape, 'part' | 'view' | 'viewGradient' | 
     const { part } = this.#builder.spec(whole.id);
     const of = part?.of ?? whole.id;
     const tensor = this.#values.tensor(this.#builder.part(of, (part?.offset ?? 0) + offset, shape));
-    if (this.#values.isConstant(whole.id)) this.#values.markConstant(tensor.id);
+    // A result of noGrad may have a gradient all the same: as that of an operation of users.
+    const isDetached = part !== undefined && this.#values.isConstant(whole.id);
+    if (isDetached) this.#values.markConstant(tensor.id);
     return tensor;
   }
 

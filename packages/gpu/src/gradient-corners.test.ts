@@ -135,3 +135,25 @@ describe('a number of a row', () => {
     }
   });
 });
+
+describe('a gradient by a computed value', () => {
+  /** Of a row of 1 and 2, by what `record` gives after the losses, and by the row. */
+  function gradientsOf(record: (tape: Tape, a: Tensor) => readonly [Tensor, Tensor]): number[][] {
+    const tape = createTape();
+    const a = tape.input([1, 2]);
+    const [losses, value] = record(tape, a);
+    const found = tape.gradients({ losses, of: [value, a] }).map((each) => tape.output(each));
+    const numbers = runOracle(tape.program(), new Map([[a.id, [1, 2]]]));
+    return found.map(({ id }) => [...(numbers.get(id) ?? [])]);
+  }
+
+  test.each<[string, (tape: Tape, a: Tensor) => Tensor]>([
+    ['an operation', (tape, a) => tape.add(a, a)],
+    ['a checkpoint', (tape, a) => tape.checkpoint(() => tape.add(a, a))],
+  ])('does not go on through %s within noGrad', (_, twice) => {
+    expect(gradientsOf((tape, a) => {
+      const given = tape.noGrad(() => twice(tape, a));
+      return [one(tape, MULTIPLY, [a, given]), given];
+    })).toEqual([[1, 2], [2, 4]]);
+  });
+});

@@ -189,8 +189,8 @@ function undoBetween(walk: Walk, from: number, to: number): void {
       checkInside(group, recorded.ops, found);
       const upstream = found.get(group.result.id);
       if (upstream !== undefined && active.has(group.result.id)) {
-        if ('again' in group) undoCheckpoint(group, walk, upstream);
-        else undoDefined(withoutCaptures(group, walk), walk, upstream);
+        if (!('again' in group)) undoDefined(withoutCaptures(group, walk), walk, upstream);
+        else if (!recorded.isConstant(group.result.id)) undoCheckpoint(group, walk, upstream);
       }
       index = group.from; // and on with what was recorded before it
       continue;
@@ -200,6 +200,8 @@ function undoBetween(walk: Walk, from: number, to: number): void {
       const [out = -1, ...others] = operandsOf(single).writes;
       if (others.some((id) => found.has(id))) notSupported(op.kind, 'a result beside its first');
       const upstream = found.get(out);
+      // A result of noGrad is active where it is asked for.
+      if (recorded.isConstant(out)) continue;
       if (upstream !== undefined && active.has(out)) new Rule(walk, single).undo(upstream);
     }
   }

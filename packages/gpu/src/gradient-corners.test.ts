@@ -156,4 +156,13 @@ describe('a gradient by a computed value', () => {
       return [one(tape, MULTIPLY, [a, given]), given];
     })).toEqual([[1, 2], [2, 4]]);
   });
+
+  test('that is the losses of a cross-entropy is ones', () => {
+    const [byLosses, byLogits] = gradientsOf((tape, a) => {
+      const { losses } = tape.softmaxCrossEntropy(a, tape.argmax(a), { scale: 1 });
+      return [losses, losses];
+    });
+    expect(byLosses).toEqual([1]);
+    expect(byLogits?.[0]).toBeCloseTo(1 / (1 + Math.E), 6);
+  });
 });

@@ -69,7 +69,7 @@ export function appendGradients(
   const walk = walkOf({ tape, edges, summed }, recorded, parameters);
   const end = recorded.ops.length;
   spread(walk, 0, end);
-  for (const value of starts) start(walk, value);
+  for (const value of starts) start(walk, value, parameters.has(value.id));
   undoBetween(walk, 0, end);
   return of.map((parameter) => deliver(walk, parameter, sum));
 }
@@ -105,7 +105,8 @@ function walkOf(
 }
 
 /** The gradient of what gradients start at: ones. */
-function start({ tape, recorded, active, shards, isOfBatch, flow }: Walk, value: Tensor): void {
+function start(walk: Walk, value: Tensor, isAsked: boolean): void {
+  const { tape, recorded, active, shards, isOfBatch, flow } = walk;
   const { ops, groups, partOf, tensorOf, isConstant } = recorded;
   const { id, dtype } = value;
   checkDtype('gradients: losses', dtype, 'f32');
@@ -124,7 +125,7 @@ function start({ tape, recorded, active, shards, isOfBatch, flow }: Walk, value:
   const op = ops[at];
   // Times ones they are themselves.
   const isWhole = around === undefined && op?.kind === 'softmaxCrossEntropy' && op.losses === id;
-  if (isWhole) flow(op.logits, tensorOf(op.gradient));
+  if (isWhole && !isAsked) flow(op.logits, tensorOf(op.gradient));
   else flow(id, tape.map(ONE, [value])[0] as Tensor); // one result
 }
 

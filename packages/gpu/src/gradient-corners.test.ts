@@ -157,6 +157,18 @@ describe('a gradient by a computed value', () => {
     })).toEqual([[1, 2], [2, 4]]);
   });
 
+  test('that shares the memory of another is refused, and told the way', () => {
+    const square = (copy: (tape: Tape, a: Tensor) => Tensor) => (tape: Tape, a: Tensor) => {
+      const given = copy(tape, tape.detach(a));
+      return [one(tape, MULTIPLY, [a, given]), given] as const;
+    };
+    expect(() => gradientsOf(square((_, a) => a))).toThrow(expect.objectContaining({
+      code: 'GPU_NOT_SUPPORTED',
+      message: "gradients: value 1 is of detach or part; use its copy, which cast(…, 'f32') gives",
+    }));
+    expect(gradientsOf(square((tape, a) => tape.cast(a, 'f32')))).toEqual([[1, 2], [1, 2]]);
+  });
+
   test('that is the losses of a cross-entropy is ones', () => {
     const [byLosses, byLogits] = gradientsOf((tape, a) => {
       const { losses } = tape.softmaxCrossEntropy(a, tape.argmax(a), { scale: 1 });

@@ -166,6 +166,11 @@ function inShape(tape: Tape, a: Tensor, shape: Shape): Tensor {
 /** What was found for a parameter, as it was asked for. */
 function deliver(walk: Walk, { id, shape }: Tensor, sum: boolean): Tensor {
   const { tape, recorded, found, shards, summed, isOfBatch } = walk;
+  if (recorded.partOf(id) !== undefined) {
+    const message = `gradients: value ${id} is of detach or part; use its copy, which ` +
+      "cast(…, 'f32') gives";
+    throw new GpuError('GPU_NOT_SUPPORTED', message);
+  }
   const gradient = found.get(id);
   if (gradient === undefined) {
     throw new GpuError('GPU_PROGRAM_INVALID', `the losses do not depend on parameter ${id}`);

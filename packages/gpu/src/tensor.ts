@@ -80,7 +80,7 @@ export interface GradientRequest {
    * shards they depend on the batch.
    */
   readonly losses: Tensor | readonly Tensor[];
-  /** Parameters of this tape; over one shard also inputs and computed values. */
+  /** Parameters of this tape; over one shard also inputs and computed values, but no parts. */
   readonly of: readonly Tensor[];
   /** Shard edges over the samples of the batch, 0 … samples. @default one shard */
   readonly edges?: readonly number[];

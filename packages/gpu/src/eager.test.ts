@@ -287,6 +287,19 @@ describe('refusals', () => {
     expect(eager.live).toBe(0);
   });
 
+  test('close after that of the backend has nothing left to free', () => {
+    const arena = createHostArena({ id: 23, sizeBytes: 2 ** 20 });
+    const backend = cpu()({ arenas: [arena], allocator: createAllocator({ arena }) });
+    const eager = createEager(backend);
+    eager.scope(() => {
+      eager.run([eager.tensor([1], [1])], square);
+      backend.close();
+      eager.close();
+    });
+    eager.close();
+    expect(eager.live).toBe(0);
+  });
+
   test('memory that does not suffice leaks nothing', () => {
     const { eager, allocated } = fixture(2 ** 16);
     const x = eager.tensor([2_048], new Float32Array(2_048));

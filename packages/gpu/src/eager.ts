@@ -69,7 +69,7 @@ export interface Eager {
   scope<Result>(body: () => Result): Result;
   /** @throws GpuError GPU_STALE_SLOT */
   free(tensor: EagerTensor): void;
-  /** Frees everything; the backend must be open, and stays so. Closing twice is allowed. */
+  /** Frees everything but the backend. Closing twice, or after the backend, is allowed. */
   close(): void;
 }
 
@@ -200,8 +200,15 @@ class EagerTensors implements Eager {
   }
 
   close(): void {
-    for (const tensor of this.#storages.keys()) this.free(tensor);
-    this.#compiled.release();
+    const slots = [...this.#holders.keys()];
+    for (const held of [this.#holders, this.#storages, ...this.#scopes]) held.clear();
+    try {
+      for (const slot of slots) this.#backend.free(slot);
+      this.#compiled.release();
+    } catch (error) {
+      // Nobody else has these slots and programs: all went when the backend closed.
+      if (!(error instanceof GpuError && error.code === 'GPU_STALE_SLOT')) throw error;
+    }
   }
 
   /** Makes all of the results or none. */

@@ -95,6 +95,8 @@ test.each<[string, () => unknown]>([
   ['expression: an operand or result is an object, needed is a term', () =>
     element.exp(a as never)],
   ['input: shape is 3, needed is a list', () => t.input(3 as never)],
+  ['run: a result is an object, needed is a tensor', () =>
+    eager.run([eager.tensor([1], [1])], (tape, x) => tape.normalize(x) as never)],
   ['read: a is a list, needed is a tensor', () => eager.read([1] as never)],
 ])('%s', (message, call) => {
   expect(call).toThrow(expect.objectContaining({ code: 'GPU_ARGUMENT_INVALID', message }));

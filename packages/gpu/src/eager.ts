@@ -287,6 +287,7 @@ function resultsOf(recorded: unknown): readonly Tensor[] {
 
 /** An input or a part, such as what `detach` gives, is no output of a tape; a copy of it is. */
 function outputOf(tape: Tape, result: Tensor): Tensor {
+  checkArgument('run: a result', result, 'a tensor');
   try {
     return tape.output(result);
   } catch {

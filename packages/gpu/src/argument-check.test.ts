@@ -97,6 +97,9 @@ test.each<[string, () => unknown]>([
   ['input: shape is 3, needed is a list', () => t.input(3 as never)],
   ['run: a result is an object, needed is a tensor', () =>
     eager.run([eager.tensor([1], [1])], (tape, x) => tape.normalize(x) as never)],
+  ['a sum: an axis is a string, needed is a number', () => sum(t, a, ['1' as never])],
+  ['pad: axis is a string, needed is a number', () =>
+    pad(t, a, [{ axis: '0' as never, before: 1, after: 0 }])],
   ['read: a is a list, needed is a tensor', () => eager.read([1] as never)],
 ])('%s', (message, call) => {
   expect(call).toThrow(expect.objectContaining({ code: 'GPU_ARGUMENT_INVALID', message }));

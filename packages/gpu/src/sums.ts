@@ -32,6 +32,7 @@ export function mean(tape: Tape, a: Tensor, axes?: readonly number[]): Tensor {
 
 function sumsOf(tape: Tape, a: Tensor, axes: readonly number[] = [...a.shape.keys()]): Tensor {
   checkArgument('a sum: axes', axes, 'a list');
+  for (const axis of axes) checkArgument('a sum: an axis', axis, 'a number');
   const { shape } = a;
   if (new Set(axes).size < axes.length || axes.some((axis) => shape[axis] === undefined)) {
     const message = `a sum of ${formatShape(shape)} along axes ${formatShape(axes)}: each is ` +

@@ -184,6 +184,7 @@ function inHalves(tape: Pick<Tape, 'concat'>, tensors: readonly Tensor[], axis: 
 }
 
 function sizeOf(what: string, a: Tensor, axis: number): number {
+  checkArgument(`${what}: axis`, axis, 'a number');
   return a.shape[axis] ?? fail(`${what} of ${formatShape(a.shape)}: it has no axis ${axis}`);
 }
 

@@ -96,6 +96,30 @@ describe('an operation of users', () => {
     });
     expect(gradientOf([1, 2], (tape, a) => tape.add(sum(tape, own(tape, a)), a))).toEqual([3, 3]);
     expect(gradientOf([1, 2], own)).toEqual([1, 1]);
+    expect(gradientOf([1, 2], (tape, a) => tape.checkpoint(() => own(tape, a)))).toEqual([1, 1]);
+  });
+
+  test('that detaches has its own within checkpoints', () => {
+    const once = (tape: Tape, a: Tensor): Tensor => tape.checkpoint(() => straightThrough(tape, a));
+    expect(gradientOf([1, 2], (tape, a) => tape.add(once(tape, a), a))).toEqual([2, 2]);
+    expect(gradientOf([1, 2], (tape, a) =>
+      tape.add(tape.checkpoint(() => tape.relu(once(tape, a))), a))).toEqual([2, 2]);
+  });
+
+  test('that is a product has its shards summed within a checkpoint', () => {
+    const product = defineOperation({
+      name: 'product',
+      forward: (tape, a, b) => tape.matmul(a, b),
+      backward: (tape, { upstream, edges }, a) =>
+        [undefined, tape.shardMatmul(a, upstream, edges(2))],
+    });
+    const tape = createTape();
+    const [x, w] = [tape.input([2, 1]), tape.parameter([1, 1])];
+    const losses = tape.checkpoint(() => product(tape, x, w));
+    const [gradient] = tape.gradients({ losses, of: [w], edges: [0, 1, 2], sum: true });
+    const { id, shape } = tape.output(gradient as Tensor);
+    const numbers = runOracle(tape.program(), new Map([[x.id, [1, 2]], [w.id, [5]]]));
+    expect([shape, [...(numbers.get(id) ?? [])]]).toEqual([[1, 1], [3]]);
   });
 
   test('has one by a part that it detaches', () => {

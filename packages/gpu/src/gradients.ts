@@ -54,6 +54,13 @@ export type Group = Defined | Checkpoint;
 export interface Checkpoint extends Span {
   /** @throws GpuError GPU_PROGRAM_INVALID if they are not the same. */
   readonly again: () => Tensor;
+  /** Operations of users among them, which are no groups until they are recorded again. */
+  readonly defined: readonly Defined[];
+}
+
+/** Operations of users that are within no other such, in checkpoints or not. */
+export function definedIn(groups: readonly Group[]): readonly Defined[] {
+  return groups.flatMap((group) => ('again' in group ? group.defined : [group]));
 }
 
 /** @returns one tensor for each parameter of the request, in its order. */
@@ -195,8 +202,8 @@ function undoBetween(walk: Walk, from: number, to: number): void {
       checkInside(group, recorded.ops, found);
       const upstream = found.get(group.result.id);
       if (upstream !== undefined && active.has(group.result.id)) {
-        if (!('again' in group)) undoDefined(withoutCaptures(group, walk), walk, upstream);
-        else if (!recorded.isConstant(group.result.id)) undoCheckpoint(group, walk, upstream);
+        if ('again' in group) undoCheckpoint(group, walk, upstream);
+        else undoDefined(withoutCaptures(group, walk), walk, upstream);
       }
       index = group.from; // and on with what was recorded before it
       continue;
@@ -266,6 +273,7 @@ function checkInside(
 /** Adds to `active` what the operations [from, to) compute of it, and to `ofBatch` likewise. */
 function spread({ recorded, active, ofBatch, isOfBatch }: Walk, from: number, to: number): void {
   const { ops, partOf, isConstant, groups } = recorded;
+  const defined = definedIn(groups);
   const add = (id: ValueId): void => {
     if (!isConstant(id)) active.add(id);
   };
@@ -279,8 +287,8 @@ function spread({ recorded, active, ofBatch, isOfBatch }: Walk, from: number, to
     if (readsActive(reads)) writes.forEach(add);
     if (reads.some(isOfBatch)) for (const id of writes) ofBatch.add(id);
     // What an operation of users detaches is its own matter.
-    for (const group of groups) {
-      if (group.to !== index + 1 || 'again' in group) continue;
+    for (const group of defined) {
+      if (group.to !== index + 1) continue;
       if (readsActive(group.inputs.map(({ id }) => id))) active.add(group.result.id);
     }
   }
@@ -292,7 +300,7 @@ function factorsOnly(
   parameters: ReadonlySet<ValueId>,
   starts: readonly Tensor[],
 ): ReadonlySet<ValueId> {
-  const defined = groups.flatMap((group) => ('again' in group ? [] : [group]));
+  const defined = definedIn(groups);
   const ops = all.filter((_, index) =>
     !defined.some(({ from, to }) => from <= index && index < to));
   const reads = [

@@ -2,9 +2,10 @@ import { checkArgument } from './argument-check.js';
 import type { Recording } from './checkpoint.js';
 import { checkSame } from './checkpoint.js';
 import type { DType, Expression, Program, Shape, ValueId } from './contract.js';
+import type { Span } from './defined-gradient.js';
 import { GpuError } from './errors.js';
 import type { Group } from './gradients.js';
-import { appendGradients } from './gradients.js';
+import { appendGradients, definedIn } from './gradients.js';
 import { ACTIVATIONS, ADD, RELU } from './named-expressions.js';
 import { readsRows, rowNumbers } from './expression.js';
 import { operandsOf } from './operands.js';
@@ -265,7 +266,7 @@ class RecordingTape implements Tape {
     checkArgument('apply: inputs', inputs, 'a list');
     for (const input of inputs) this.#values.own(`${definition.name}: an input`, input);
     const { name } = definition;
-    const span = this.#span(name, () => definition.forward(this, ...inputs));
+    const [span] = this.#span(name, () => definition.forward(this, ...inputs));
     if (!this.#values.isGiving) this.#groups.push({ ...span, definition, inputs });
     return span.result;
   }
@@ -274,7 +275,7 @@ class RecordingTape implements Tape {
     checkArgument('checkpoint: record', record, 'a function');
     const name = 'checkpoint';
     const first = this.#builder.valueCount;
-    const span = this.#span(name, record);
+    const [span, within] = this.#span(name, record);
     const before = this.#recording(span.from, first, span.result);
     for (const { role, part } of before.values) {
       if (part !== undefined || (role !== 'input' && role !== 'parameter')) continue;
@@ -288,7 +289,7 @@ class RecordingTape implements Tape {
       checkSame(before, this.#recording(from, next, result));
       return result;
     };
-    this.#groups.push({ ...span, again });
+    if (!this.#values.isGiving) this.#groups.push({ ...span, again, defined: definedIn(within) });
     return span.result;
   }
 
@@ -299,8 +300,8 @@ class RecordingTape implements Tape {
     return { ops: this.#builder.ops.slice(from), values, first, result };
   }
 
-  /** What `record` records, as one group; groups inside it are forgotten. */
-  #span(name: string, record: () => Tensor): Pick<Group, 'name' | 'result' | 'from' | 'to'> {
+  /** What `record` records, as one group, and the groups inside it, which the tape forgets. */
+  #span(name: string, record: () => Tensor): readonly [Span, readonly Group[]] {
     const from = this.#builder.ops.length;
     const result = this.#values.own(`${name}: its result`, record());
     const own = this.#builder.ops.slice(from);
@@ -308,9 +309,9 @@ class RecordingTape implements Tape {
       const message = `${name}: its result is of none of the operations it recorded`;
       throw new GpuError('GPU_PROGRAM_INVALID', message);
     }
-    const within = this.#groups.findIndex((earlier) => earlier.from >= from);
-    if (within >= 0) this.#groups.length = within;
-    return { name, result, from, to: from + own.length };
+    const first = this.#groups.findIndex((earlier) => earlier.from >= from);
+    const within = first < 0 ? [] : this.#groups.splice(first);
+    return [{ name, result, from, to: from + own.length }, within];
   }
 
   detach(a: Tensor): Tensor {

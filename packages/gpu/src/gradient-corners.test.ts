@@ -81,6 +81,7 @@ describe('an operation of users', () => {
     forward: (tape, a) => tape.relu(tape.detach(a)),
     backward: (_, { upstream }) => [upstream],
   });
+  const once = (tape: Tape, a: Tensor): Tensor => tape.checkpoint(() => straightThrough(tape, a));
 
   test('has no gradient within noGrad', () => {
     expect(gradientOf([1, 2], (tape, a) => tape.add(straightThrough(tape, a), a))).toEqual([2, 2]);
@@ -100,7 +101,6 @@ describe('an operation of users', () => {
   });
 
   test('that detaches has its own within checkpoints', () => {
-    const once = (tape: Tape, a: Tensor): Tensor => tape.checkpoint(() => straightThrough(tape, a));
     expect(gradientOf([1, 2], (tape, a) => tape.add(once(tape, a), a))).toEqual([2, 2]);
     expect(gradientOf([1, 2], (tape, a) =>
       tape.add(tape.checkpoint(() => tape.relu(once(tape, a))), a))).toEqual([2, 2]);
@@ -160,17 +160,22 @@ describe('a number of a row', () => {
   });
 });
 
-describe('a gradient by a computed value', () => {
-  /** Of a row of 1 and 2, by what `record` gives after the losses, and by the row. */
-  function gradientsOf(record: (tape: Tape, a: Tensor) => readonly [Tensor, Tensor]): number[][] {
-    const tape = createTape();
-    const a = tape.input([1, 2]);
-    const [losses, value] = record(tape, a);
-    const found = tape.gradients({ losses, of: [value, a] }).map((each) => tape.output(each));
-    const numbers = runOracle(tape.program(), new Map([[a.id, [1, 2]]]));
-    return found.map(({ id }) => [...(numbers.get(id) ?? [])]);
-  }
+/** Of a row of 1 and 2, by what `record` gives after the losses, and by the row. */
+function gradientsOf(record: (tape: Tape, a: Tensor) => readonly [Tensor, Tensor]): number[][] {
+  const tape = createTape();
+  const a = tape.input([1, 2]);
+  const [losses, value] = record(tape, a);
+  const found = tape.gradients({ losses, of: [value, a] }).map((each) => tape.output(each));
+  const numbers = runOracle(tape.program(), new Map([[a.id, [1, 2]]]));
+  return found.map(({ id }) => [...(numbers.get(id) ?? [])]);
+}
 
+const squared = (copy: (tape: Tape, a: Tensor) => Tensor) => (tape: Tape, a: Tensor) => {
+  const given = copy(tape, tape.detach(a));
+  return [one(tape, MULTIPLY, [a, given]), given] as const;
+};
+
+describe('a gradient by a computed value', () => {
   test.each<[string, (tape: Tape, a: Tensor) => Tensor]>([
     ['an operation', (tape, a) => tape.add(a, a)],
     ['a checkpoint', (tape, a) => tape.checkpoint(() => tape.add(a, a))],
@@ -182,15 +187,11 @@ describe('a gradient by a computed value', () => {
   });
 
   test('that shares the memory of another is refused, and told the way', () => {
-    const square = (copy: (tape: Tape, a: Tensor) => Tensor) => (tape: Tape, a: Tensor) => {
-      const given = copy(tape, tape.detach(a));
-      return [one(tape, MULTIPLY, [a, given]), given] as const;
-    };
-    expect(() => gradientsOf(square((_, a) => a))).toThrow(expect.objectContaining({
+    expect(() => gradientsOf(squared((_, a) => a))).toThrow(expect.objectContaining({
       code: 'GPU_NOT_SUPPORTED',
       message: "gradients: value 1 is of detach or part; use its copy, which cast(…, 'f32') gives",
     }));
-    expect(gradientsOf(square((tape, a) => tape.cast(a, 'f32')))).toEqual([[1, 2], [1, 2]]);
+    expect(gradientsOf(squared((tape, a) => tape.cast(a, 'f32')))).toEqual([[1, 2], [1, 2]]);
   });
 
   test('that is the losses of a cross-entropy is ones', () => {

@@ -112,6 +112,7 @@ export function resolveActorSystemOptions(
       `checks is ${String(resolved.checks)}; it must be one of ${CHECKS.join(', ')}`,
     );
   }
+  checkKinds(resolved);
   checkCpus(resolved);
   for (const name of ['heapMiB', 'slots'] as const) {
     if (resolved[name] >= least[name]) continue;
@@ -143,6 +144,14 @@ export function checkRange(name: string, setting: unknown, least?: number): void
     'ACTORS_OPTION_INVALID',
     `${name} is ${String(setting)}; it must be an integer from ${min} to ${max}`,
   );
+}
+
+/** Or the first event would be lost, and the first use of an arena would crash its actor. */
+function checkKinds({ onEvent, arenas }: ResolvedActorSystemOptions): void {
+  if (typeof onEvent !== 'function')
+    throw new ActorsError('ACTORS_OPTION_INVALID', 'onEvent must be a function');
+  if (!Array.isArray(arenas))
+    throw new ActorsError('ACTORS_OPTION_INVALID', 'arenas must be an array of host arenas');
 }
 
 const isCpu = (cpu: number): boolean => Number.isInteger(cpu) && cpu >= 0 && cpu < MAX_CPUS;

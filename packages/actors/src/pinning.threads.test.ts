@@ -69,4 +69,6 @@ test('ACTORS_PINNING_INVALID, -OPTION_INVALID: what is none, and CPUs without it
     .toThrow(invalid);
   await expect(createActorSystem({ workers: 1, cpus: [0] }))
     .rejects.toThrow('cpus is given; it needs the component pinning');
+  await expect(createActorSystem({ workers: 1 }, { pining: Misnamed } as never))
+    .rejects.toThrow('an actor system has no component pining');
 });

@@ -89,7 +89,10 @@ export async function createActorSystem(
 
 /** @throws ActorsError for what is no such component */
 function outsideNames(given: ActorSystemComponents): OutsideNames {
-  const { pinning, scheduler, tracer, cluster } = given;
+  const { runtime: _, pinning, scheduler, tracer, cluster, ...others } = given;
+  const [other] = Object.keys(others);
+  if (other !== undefined)
+    throw new ActorsError('ACTORS_OPTION_INVALID', `an actor system has no component ${other}`);
   return {
     cluster: clusters.nameOf(cluster),
     pinning: pinnings.nameOf(pinning),

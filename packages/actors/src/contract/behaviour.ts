@@ -94,7 +94,10 @@ export interface Self<S, M> extends NameRegistry, Relating, SupervisorCaller, Ti
    *   of the bytes, or a promise
    */
   scratch<T>(sizeBytes: number, use: (bytes: Uint8Array) => T): T;
-  /** Ends this actor with reason `normal` when the handler returns. */
+  /**
+   * Ends this actor with reason `normal` when the handler returns. Outside of a handler, as in a
+   * callback of a socket, that would be the next one: there use `exit(self.ref, 'normal')`.
+   */
   stop(): void;
   /** Sends an exit signal. */
   exit(target: ActorRef, reason: ExitRequest): void;

@@ -219,3 +219,21 @@ test('LIVES-5: a worker that stops waits for an init, and terminates what it mad
   await ended;
   expect([slow.alive, stepped.exits.map(({ reason }) => reason)]).toEqual([false, ['shutdown']]);
 });
+
+test('outside of a handler an actor ends itself by an exit, without further mail', async () => {
+  let end: (() => void) | undefined;
+  const Listener = actor(import.meta.url, 'Listener', {
+    init: (self) => {
+      end = () => self.exit(self.ref, 'normal');
+      return {};
+    },
+    messages: {},
+    receive: {},
+  });
+  const stepped = steppedSystem({ behaviours: [Listener] });
+  stepped.spawn(0, Listener);
+  await stepped.settle();
+  end?.();
+  await stepped.settle();
+  expect(stepped.exits).toMatchObject([{ reason: 'normal' }]);
+});

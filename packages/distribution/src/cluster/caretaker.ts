@@ -98,7 +98,7 @@ export class Caretaker {
       const excess = members.find((id) => !isAlive(id)) ?? members.findLast((id) => id !== leader);
       return excess === undefined ? undefined : { remove: excess };
     }
-    if (members.length === votersMax) return undefined;
+    if (members.length === votersMax && gone === undefined) return undefined;
     const missing = registry.nodes().find(({ id }) => !members.includes(id) && isAlive(id));
     return missing === undefined ? undefined : { add: missing.id };
   }

@@ -28,7 +28,7 @@ function door() {
     const command = encodeCommand({ kind: 'remove', id: of.id, boot: of.boot });
     await log.reached(await group.propose(command));
   };
-  return { log, sent, ask, remove };
+  return { log, sent, ask, remove, admission };
 }
 
 it('a node is no member anew while the group still has its old disk', async () => {
@@ -68,4 +68,17 @@ it('a new disk learns of the starts of the old one', async () => {
   expect(sent.at(-1)).toEqual({ kind: 'earlierStarts', boot: 'another 1', starts: 7 });
   await ask(node('b', 8, 'another'));
   expect(sent.at(-1)).toMatchObject({ kind: 'joined', boot: 'another 8' });
+});
+
+it('a node is let go only by one whose group has come as far as its leave', async () => {
+  const { log, sent, ask, remove, admission } = door();
+  const check = (): void => admission.check(
+    { kind: 'memberCheck', cluster: 'c', node: node('b'), address: 'there', index: 2 });
+  await ask(node('a'));
+  log.restore({ ...log.snapshot, index: 2 });
+  check();
+  expect(sent.map(({ kind }) => kind)).toEqual(['joined']);
+  await remove(node('b'));
+  check();
+  expect(sent.map(({ kind }) => kind)).toEqual(['joined', 'noMember']);
 });

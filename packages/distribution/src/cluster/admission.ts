@@ -97,8 +97,9 @@ export class Admission {
   /** Tells a node that the log has let go of it, and the group too. */
   check({ node, address, index }: MessageOf<'memberCheck'>): void {
     const { cluster, consensus, log, send } = this.#parts;
-    const isGone = log.index >= index && !log.registry.has(node) &&
-      !consensus.members().includes(node.id);
+    // A registry that was taken over from another node says nothing about this one's group.
+    const isCurrent = Math.min(log.index, consensus.status().committedIndex) >= index;
+    const isGone = isCurrent && !log.registry.has(node) && !consensus.members().includes(node.id);
     if (isGone) send(address, { kind: 'noMember', cluster, boot: node.boot });
   }
 }

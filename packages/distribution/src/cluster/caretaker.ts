@@ -91,10 +91,12 @@ export class Caretaker {
   #change(): MemberChange | undefined {
     const { consensus, registry, isAlive, votersMax } = this.#parts;
     const members = consensus.members();
-    const gone = members.find((id) => registry.node(id) === undefined);
+    const { leader } = consensus.status();
+    const allGone = members.filter((id) => registry.node(id) === undefined);
+    // The leader last: it would hand the group to another that went.
+    const gone = allGone.find((id) => id !== leader) ?? allGone.at(0);
     if (gone !== undefined && registry.size > 0 && members.length > 1) return { remove: gone };
     if (members.length > votersMax) {
-      const { leader } = consensus.status();
       const excess = members.find((id) => !isAlive(id)) ?? members.findLast((id) => id !== leader);
       return excess === undefined ? undefined : { remove: excess };
     }

@@ -26,3 +26,14 @@ it('CLUSTER-C2: an observer takes the place of the only voter', async () => {
   await machines.pass(b.consensus.propose(Uint8Array.of(1)));
   expect(b.consensus.members()).toEqual(['b']);
 });
+
+it.each([0, 100, 200, 300])('leader and learner leave %i ms after a join', async (ms) => {
+  const { machines, nodes: [a, b] } = await started(['a', 'b']);
+  const { index } = a.registry;
+  const joined = machines.join('c');
+  await machines.until(() => a.registry.index > index);
+  await machines.time.run(ms);
+  await machines.pass(Promise.all([a.leave(), b.leave()]), LEAVE_MS);
+  const c = await machines.pass(joined);
+  await machines.pass(c.consensus.propose(Uint8Array.of(1)));
+});

@@ -18,6 +18,7 @@ import { Caretaker } from './caretaker.js';
 import type { Cluster } from './cluster.js';
 import { Comeback } from './comeback.js';
 import { ASK_MS } from './entrance.js';
+import { Leavers } from './leavers.js';
 import { LoadBoard } from './load-board.js';
 import { LoadReporter } from './load-reporter.js';
 import type { ClusterMessage, RegistryDigest, RegistrySnapshot } from './messages.js';
@@ -38,6 +39,7 @@ export class ClusterNode implements Cluster {
   readonly #comeback: Comeback;
   readonly #search: Search;
   readonly #caretaker: Caretaker;
+  readonly #leavers: Leavers;
   readonly #board = new LoadBoard();
   readonly #reporter: LoadReporter;
   readonly #check: RegistryCheck;
@@ -73,6 +75,7 @@ export class ClusterNode implements Cluster {
     this.#admission = new Admission({ cluster, hasRaft, consensus, log, send });
     this.#comeback = new Comeback(parts);
     this.#search = new Search(parts);
+    this.#leavers = new Leavers(consensus);
     this.#reporter = new LoadReporter({
       ...options,
       boot: start.boot,
@@ -248,6 +251,7 @@ export class ClusterNode implements Cluster {
       this.#nextAskMs = nowMs + ASK_MS;
       this.#ask();
     }
+    for (const node of this.#leavers.takeGone()) this.#forgetStart(node);
     this.#caretaker.tick(nowMs);
     this.#reporter.tick(nowMs);
     this.#check.tick(nowMs);
@@ -352,8 +356,13 @@ export class ClusterNode implements Cluster {
       return;
     }
     this.#roll.end(kind, node);
-    const known = swim.member(node.id);
-    if (known !== undefined && startOf(known.incarnation) <= node.start) this.#forget(node.id);
+    if (kind === 'left') this.#leavers.add(node);
+    else this.#forgetStart(node);
+  }
+
+  #forgetStart({ id, start }: RegisteredNode): void {
+    const known = this.#parts.swim.member(id);
+    if (known !== undefined && startOf(known.incarnation) <= start) this.#forget(id);
   }
 
   #forget(id: string): void {

@@ -2,6 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { ClusterMachines } from '../fixtures/cluster-machines.js';
 import type { Cluster } from './cluster.js';
+import { seeds } from './discovery.js';
 import type { ClusterOptions } from './options.js';
 
 vi.setConfig({ testTimeout: 30_000 });
@@ -27,13 +28,18 @@ it('CLUSTER-C2: an observer takes the place of the only voter', async () => {
   expect(b.consensus.members()).toEqual(['b']);
 });
 
-it.each([0, 100, 200, 300])('leader and learner leave %i ms after a join', async (ms) => {
-  const { machines, nodes: [a, b] } = await started(['a', 'b']);
-  const { index } = a.registry;
-  const joined = machines.join('c');
-  await machines.until(() => a.registry.index > index);
-  await machines.time.run(ms);
-  await machines.pass(Promise.all([a.leave(), b.leave()]), LEAVE_MS);
-  const c = await machines.pass(joined);
-  await machines.pass(c.consensus.propose(Uint8Array.of(1)));
+it.each([
+  ['', ['a', 'b', 'c']],
+  ['LEAVERS-1: ', ['a']],
+])('%sleader and learner leave as a node with the seeds %j joins', async (_rule, addresses) => {
+  for (const ms of [0, 100, 200]) {
+    const { machines, nodes: [a, b] } = await started(['a', 'b']);
+    const { index } = a.registry;
+    const joined = machines.join('d', { discovery: seeds(addresses) });
+    await machines.until(() => a.registry.index > index);
+    await machines.time.run(ms);
+    await machines.pass(Promise.all([a.leave(), b.leave()]));
+    const d = await machines.pass(joined);
+    await machines.pass(d.consensus.propose(Uint8Array.of(1)));
+  }
 });

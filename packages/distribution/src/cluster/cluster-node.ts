@@ -18,6 +18,7 @@ import { Caretaker } from './caretaker.js';
 import type { Cluster } from './cluster.js';
 import { Comeback } from './comeback.js';
 import { ASK_MS } from './entrance.js';
+import { Farewell } from './farewell.js';
 import { Leavers } from './leavers.js';
 import { LoadBoard } from './load-board.js';
 import { LoadReporter } from './load-reporter.js';
@@ -40,6 +41,7 @@ export class ClusterNode implements Cluster {
   readonly #search: Search;
   readonly #caretaker: Caretaker;
   readonly #leavers: Leavers;
+  readonly #farewell: Farewell;
   readonly #board = new LoadBoard();
   readonly #reporter: LoadReporter;
   readonly #check: RegistryCheck;
@@ -51,8 +53,6 @@ export class ClusterNode implements Cluster {
   #isLeaving = false;
   /** It is no member any more. */
   #isOver = false;
-  /** Ends the wait of a node that leaves for the others to go on without it. */
-  #letGo: (() => void) | undefined;
   #left: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
   readonly ended: Promise<Error | undefined>;
@@ -76,6 +76,7 @@ export class ClusterNode implements Cluster {
     this.#comeback = new Comeback(parts);
     this.#search = new Search(parts);
     this.#leavers = new Leavers(consensus);
+    this.#farewell = new Farewell(parts, log.registry);
     this.#reporter = new LoadReporter({
       ...options,
       boot: start.boot,
@@ -199,7 +200,7 @@ export class ClusterNode implements Cluster {
       this.#isLeaving = isCommitted || this.#isOver;
       if (!this.#isLeaving) throw error;
     }
-    await this.#farewell();
+    await this.#farewell.wait();
     await this.stop();
   }
 
@@ -226,8 +227,8 @@ export class ClusterNode implements Cluster {
     else if (message.kind === 'digest') this.#check.receive(message);
     else if (message.kind === 'joined') this.#log.restore(message.snapshot);
     else if (message.kind === 'noMember' && message.boot === start.boot) {
-      if (this.#letGo === undefined) this.#end();
-      else this.#letGo();
+      if (this.#farewell.hasBegun) this.#farewell.end();
+      else this.#end();
     } else if (message.kind === 'swim') {
       const { from } = message.message;
       const nowMs = options.clock.monotonicMs();
@@ -255,6 +256,7 @@ export class ClusterNode implements Cluster {
     this.#caretaker.tick(nowMs);
     this.#reporter.tick(nowMs);
     this.#check.tick(nowMs);
+    this.#farewell.tick(nowMs);
   }
 
   /**
@@ -278,7 +280,7 @@ export class ClusterNode implements Cluster {
     if (isWaiting || isBehind) {
       const hasRaft = options.consensus === undefined;
       send(asked, { kind: 'join', node: start, address, asked, hasRaft, seekers: [] });
-    } else if (this.#letGo !== undefined || !isLed) {
+    } else if (this.#farewell.hasBegun || !isLed) {
       send(asked, { kind: 'memberCheck', cluster, node: start, address, index });
     }
   }
@@ -297,19 +299,6 @@ export class ClusterNode implements Cluster {
 
   #refuse(reason: string): void {
     this.#comeback.reject(new DistributionError('DISTRIBUTION_JOIN_REFUSED', reason));
-  }
-
-  /** Waits until the others go on without this node; if they do not say so, the decision stands. */
-  async #farewell(): Promise<void> {
-    if (this.#log.registry.size === 0) return;
-    const { timers, quorumMs } = this.#parts.options;
-    await new Promise<void>((resolve) => {
-      const timer = timers.after(quorumMs, resolve);
-      this.#letGo = () => {
-        timer.cancel();
-        resolve();
-      };
-    });
   }
 
   /** Calls a method of the membership and carries out what comes of it. */
@@ -379,7 +368,7 @@ export class ClusterNode implements Cluster {
     const reason = new DistributionError('DISTRIBUTION_STOPPED',
       `the cluster ${cluster} has removed ${id}: start it again to join anew`);
     // A leave that was rejected has taken effect after all: the others may need this node's vote.
-    if (kind === 'left') void this.#farewell().then(() => this.#fail(reason));
+    if (kind === 'left') void this.#farewell.wait().then(() => this.#fail(reason));
     else this.#fail(reason);
   }
 
@@ -391,7 +380,7 @@ export class ClusterNode implements Cluster {
 
   async #stop(reason: Error | undefined): Promise<void> {
     this.#timer?.cancel();
-    this.#letGo?.();
+    this.#farewell.end();
     this.#stopping ??= this.#parts.close().finally(() => this.#onEnded(reason));
     await this.#stopping;
   }

@@ -43,3 +43,10 @@ it.each([
     await machines.pass(d.consensus.propose(Uint8Array.of(1)));
   }
 });
+
+it.each([0, 20, 300])('FAREWELL-1: all leave, %i ms apart, and none waits long', async (ms) => {
+  const { machines, nodes } = await started(['a', 'b', 'c']);
+  const leaves = nodes.map((node, n) =>
+    machines.time.timers.sleep(n * ms).then(() => node.leave()));
+  await machines.pass(Promise.all(leaves), LEAVE_MS);
+});

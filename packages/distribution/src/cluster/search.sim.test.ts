@@ -2,6 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterMachines } from '../fixtures/cluster-machines.js';
 import { Exchange } from '../membership/exchange.js';
 import { Roster } from '../membership/roster.js';
+import { seeds } from './discovery.js';
 
 it('SEARCH-1: two members that gossip has missed meet soon, and search no more', async () => {
   onTestFinished(() => void vi.restoreAllMocks());
@@ -23,4 +24,12 @@ it('SEARCH-1: two members that gossip has missed meet soon, and search no more',
   const searches = vi.spyOn(Exchange.prototype, 'join');
   await machines.time.run(5_000);
   expect(searches).not.toHaveBeenCalled();
+});
+
+it('a node meets the others at once, although most of its seeds are down', async () => {
+  const down = Array.from({ length: 30 }, (_, n) => `down ${n}`);
+  const machines = new ClusterMachines();
+  await machines.pass(machines.join('a', { bootstrap: true }));
+  const late = await machines.pass(machines.join('late', { discovery: seeds([...down, 'a']) }));
+  await machines.until(() => late.nodes().length === 2, 500);
 });

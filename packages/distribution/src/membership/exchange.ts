@@ -25,7 +25,10 @@ export class Exchange {
     this.#nextMs = 0;
   }
 
-  /** Besides a member one seed is asked, so that clusters which never met become one. */
+  /**
+   * Besides a member one seed is asked, so that clusters which never met become one. Who is alone
+   * asks all: most may be down.
+   */
   tick(nowMs: number): void {
     if (nowMs < this.#nextMs) return;
     const { view, random, options } = this.#roster;
@@ -36,7 +39,8 @@ export class Exchange {
     const [member] = view.pick(1, random, (candidate) => this.#roster.isOther(candidate));
     const addresses = new Set<string>();
     if (member !== undefined) addresses.add(view.address(member));
-    if (this.#seeds.length > 0) addresses.add(this.#seeds[random.below(this.#seeds.length)]);
+    if (isAlone) for (const seed of this.#seeds) addresses.add(seed);
+    else if (this.#seeds.length > 0) addresses.add(this.#seeds[random.below(this.#seeds.length)]);
     for (const address of addresses) {
       this.#roster.sendFacts(address, { kind: 'digest', digest: view.digest }, []);
     }

@@ -42,7 +42,7 @@ export interface SwimNode {
   readonly watched: readonly string[];
   /**
    * Addresses of nodes to get to know the cluster by, instead of those of an earlier call. One is
-   * asked at the next tick, and again each probe interval while nobody is known.
+   * asked at the next tick; all are while nobody is known, and again each probe interval.
    */
   join(seeds: readonly string[]): void;
   /** Does what is due. Called at least every gossip interval. */

@@ -32,6 +32,8 @@ interface HalfOpen {
 
 /** Without probes, a peer that has lost its power would keep its place among the open ones. */
 const SOCKET = Object.freeze({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 });
+/** What Node takes by itself. */
+const NODE_BACKLOG = 511;
 
 function nameOf({ remoteAddress, remotePort }: Socket): string | undefined {
   return remoteAddress === undefined ? undefined : `${remoteAddress}:${remotePort ?? 0}`;
@@ -86,7 +88,9 @@ export class SocketListener implements Listener {
         const message = `cannot listen on ${address}: ${cause.message}`;
         reject(new RuntimeError('RUNTIME_TRANSPORT_ADDRESS', message, { cause }));
       });
-      this.#server.listen(place, resolve);
+      // A Unix socket refuses what its queue has no room for; TCP's peers would try again.
+      const backlog = Math.max(NODE_BACKLOG, this.#options.connectionsMax);
+      this.#server.listen({ ...place, backlog }, resolve);
     });
     const bound = this.#server.address() as AddressInfo | string; // it listens
     this.#address = typeof bound === 'string' ? address : withPort(address, bound.port);

@@ -206,6 +206,16 @@ function staleSocket(): string {
 }
 
 describe('unixTransport', () => {
+  // Other systems cap the queue of a listener far lower.
+  it.runIf(process.platform === 'linux')('takes a burst of more than 511 connections', async () => {
+    const transport = unixTransport();
+    const { listener } = await listening(transport, `unix:${place('burst')}`);
+    onTestFinished(() => listener.close());
+    const burst = await Promise.allSettled(Array.from({ length: 600 }, async () =>
+      (await transport.connect(listener.address, observer())).close()));
+    expect(burst.filter(({ status }) => status === 'rejected')).toHaveLength(0);
+  });
+
   it('leaves a socket that another process replaces', async () => {
     const path = staleSocket();
     writeFileSync(`${path}.lock`, `${process.ppid}\n`);

@@ -33,6 +33,16 @@ describe('CLUSTER-C3: what a node remembers', () => {
     await (await open(storage)).close(); // the refusal has let go of it
   });
 
+  it('takes another name of the cluster until it has one', async () => {
+    const storage = memoryStorage();
+    await (await open(storage, 1, 'a', 'shpo')).close();
+    const disk = await open(storage);
+    expect(disk.record).toMatchObject({ cluster: 'shop', start: 2 });
+    await disk.write({ clusterId: 'x' });
+    await disk.close();
+    await expect(open(storage, 1, 'a', 'farm')).rejects.toThrow('shop, not of a of farm');
+  });
+
   it.each(['', 'a letter', '{"id":"a"}'])('is refused where the file holds %j', async (text) => {
     const storage = memoryStorage();
     await storage.replace('cluster/node.json', new TextEncoder().encode(text));

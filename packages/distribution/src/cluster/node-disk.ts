@@ -78,7 +78,9 @@ export class NodeDisk {
     }
     try {
       const known = readRecord(await storage.read(FILE), storage.place);
-      if (known !== undefined && (known.id !== id || known.cluster !== cluster)) {
+      // A name that was refused may be corrected.
+      const isFree = known?.clusterId === '' && known.follows === '';
+      if (known !== undefined && (known.id !== id || (known.cluster !== cluster && !isFree))) {
         throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
           `the storage ${storage.place} is that of the node ${known.id} of the cluster ` +
           `${known.cluster}, not of ${id} of ${cluster}`);
@@ -90,7 +92,8 @@ export class NodeDisk {
         start: 0,
       };
       const before = known ?? { ...first, disk: drawToken(random) };
-      const node = new NodeDisk(storage, () => lock.release(), { ...before, hasRaft, boot: '' });
+      const record = { ...before, cluster, hasRaft, boot: '' };
+      const node = new NodeDisk(storage, () => lock.release(), record);
       await node.write({ start: before.start + 1, boot: drawToken(random) });
       return node;
     } catch (error) {

@@ -6,6 +6,7 @@ import { swimNode } from '../membership/swim-node.js';
 import type { SwimNode } from '../membership/swim-node.js';
 import { MessageLinks } from '../message-links.js';
 import { raft } from '../raft/raft.js';
+import { RaftConsensus } from '../raft/raft-consensus.js';
 import type { RaftOptions } from '../raft/raft-options.js';
 import { ClusterNode } from './cluster-node.js';
 import { Entrance } from './entrance.js';
@@ -164,6 +165,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     start: disk.start,
     port, swim, consensus, shared, seedList, send,
     sendAll: (peers, message) => links.sendAll(peers, message),
+    withdraw: () => (log instanceof RaftConsensus ? log.withdraw() : undefined),
     close: () => ends.run(),
   });
   receiver = node;

@@ -4,6 +4,7 @@
  *
  * FAREWELL-1: when all have left, nobody goes on and says so. They stay only for as long as it
  *   takes to tell each other of that.
+ * FAREWELL-2: it waits for no lease any more, or the next in line would wait for that lease's end.
  */
 import type { Timer } from '@ganglion/runtime/contract';
 import type { ClusterNodeParts } from './node-parts.js';
@@ -32,6 +33,7 @@ export class Farewell {
   async wait(): Promise<void> {
     const { clock, timers, quorumMs } = this.#parts.options;
     if (this.#isAllOver(clock.monotonicMs())) return;
+    this.#parts.withdraw();
     await new Promise<void>((resolve) => {
       this.#wait = { limit: timers.after(quorumMs, resolve), resolve };
     });

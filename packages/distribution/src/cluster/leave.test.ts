@@ -50,3 +50,24 @@ it.each([0, 20, 300])('FAREWELL-1: all leave, %i ms apart, and none waits long',
     machines.time.timers.sleep(n * ms).then(() => node.leave()));
   await machines.pass(Promise.all(leaves), LEAVE_MS);
 });
+
+it.each([0, 1])('FAREWELL-2: a lease passes over node %i, which waited and has left', async (n) => {
+  const { machines, nodes } = await started(['a', 'b', 'c', 'd']);
+  const [leaver, holder, next] = [nodes[n], nodes[2], nodes[3]];
+  const held = await machines.pass(holder.consensus.lease('desk'));
+  const waited = leaver.consensus.lease('desk').catch((error: unknown) => error);
+  await machines.time.run(100);
+  const wanted = next.consensus.lease('desk');
+  await machines.pass(leaver.leave());
+  expect(await waited).toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
+  await machines.pass(held.release());
+  await machines.pass(wanted, 1_000);
+});
+
+it('CLUSTER-C6: what a node holds stays its own while it leaves', async () => {
+  const { machines, nodes: [a, b] } = await started(['a', 'b', 'c']);
+  const held = await machines.pass(b.consensus.lease('desk'));
+  const wasHeld = a.consensus.lease('desk').then(() => held.isHeld());
+  await machines.pass(b.leave());
+  expect(await machines.pass(wasHeld)).toBe(false);
+});

@@ -21,6 +21,8 @@ export interface ClusterNodeParts {
   readonly seedList: SeedList;
   readonly send: (address: string, message: ClusterMessage) => void;
   readonly sendAll: (addresses: readonly string[], message: ClusterMessage) => void;
+  /** Gives up its places among those who wait for leases. */
+  readonly withdraw: () => void;
   /** Ends what this node was made with. */
   readonly close: () => Promise<void>;
 }

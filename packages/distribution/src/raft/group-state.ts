@@ -24,6 +24,8 @@ export type GroupCommand = Session & { readonly ticket: number } & (
   | { readonly kind: 'acquire'; readonly name: string }
   | { readonly kind: 'release'; readonly name: string; readonly epoch: number }
   | { readonly kind: 'renew' }
+  /** It waits for no lease any more, and keeps those that it holds. */
+  | { readonly kind: 'withdraw' }
 );
 
 /** The leader ends a session that was not renewed since it had been so often. */
@@ -111,6 +113,7 @@ export class GroupState {
     const done: Effect = { kind: 'done', node, boot, ticket };
     if (ended.length === 0 && command.kind === 'commands') return [done];
     if (command.kind === 'acquire') return [...ended, done, ...this.#acquire(command)];
+    if (command.kind === 'withdraw') this.#withdraw(node);
     return [...ended, done, ...(command.kind === 'release' ? this.#release(command) : [])];
   }
 
@@ -174,6 +177,11 @@ export class GroupState {
     const [holder, ...waiting] = lease?.claims ?? [];
     if (lease?.epoch !== epoch || holder?.node !== node) return [];
     return this.#claim(name, epoch, waiting, holder);
+  }
+
+  #withdraw(node: string): void {
+    for (const [name, { claims: [holder] }] of this.#leases)
+      this.#keep(name, (claim) => claim === holder || claim.node !== node);
   }
 
   #keep(name: string, isKept: (claim: Claim) => boolean): readonly Effect[] {

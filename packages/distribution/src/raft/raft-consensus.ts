@@ -139,6 +139,11 @@ export class RaftConsensus implements Consensus {
     return this.#held.lease(name, epoch, () => this.#submit({ kind: 'release', name, epoch }));
   }
 
+  /** Before a stop: the calls of `lease` that wait are passed over, if the group hears of it. */
+  withdraw(): void {
+    if (this.#submissions.hasClaims) this.#submit({ kind: 'withdraw' }).catch(() => undefined);
+  }
+
   members(): readonly string[] {
     return membersOf(this.#configuration);
   }

@@ -4,9 +4,9 @@
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { freePorts } from '../../../e2e/free-ports.mjs';
 import { print } from '../serve-samples.mjs';
 
 const NAMES = ['a', 'b', 'c'];
@@ -29,16 +29,6 @@ const SETTINGS = [
 const sleep = (ms) => new Promise((resolve) => {
   setTimeout(resolve, ms);
 });
-
-async function freePorts(count) {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => server.address().port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => {
-    server.close(resolve);
-  })));
-  return ports;
-}
 
 /** Ends this process with the ready line that says so if etcd is not installed. */
 export function installedVersion() {

@@ -41,6 +41,7 @@ it.each([
     await machines.pass(Promise.all([a.leave(), b.leave()]));
     const d = await machines.pass(joined);
     await machines.pass(d.consensus.propose(Uint8Array.of(1)));
+    expect(d.consensus.members()).toEqual(['d']);
   }
 });
 
@@ -48,7 +49,7 @@ it.each([0, 20, 300])('FAREWELL-1: all leave, %i ms apart, and none waits long',
   const { machines, nodes } = await started(['a', 'b', 'c']);
   const leaves = nodes.map((node, n) =>
     machines.time.timers.sleep(n * ms).then(() => node.leave()));
-  await machines.pass(Promise.all(leaves), LEAVE_MS);
+  await expect(machines.pass(Promise.all(leaves), LEAVE_MS)).resolves.toHaveLength(3);
 });
 
 it.each([0, 1])('FAREWELL-2: a lease passes over node %i, which waited and has left', async (n) => {

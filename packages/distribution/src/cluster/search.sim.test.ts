@@ -31,5 +31,6 @@ it('a node meets the others at once, although most of its seeds are down', async
   const machines = new ClusterMachines();
   await machines.pass(machines.join('a', { bootstrap: true }));
   const late = await machines.pass(machines.join('late', { discovery: seeds([...down, 'a']) }));
-  await machines.until(() => late.nodes().length === 2, 500);
+  await machines.time.run(500);
+  expect(late.nodes()).toHaveLength(2);
 });

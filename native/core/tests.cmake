@@ -5,7 +5,7 @@ target_compile_options(testing PRIVATE -O1 -Wno-psabi)
 
 foreach(name cpu/matmul cpu/bf16_matmul cpu/casts cpu/convolutions cpu/shard_matmul cpu/elementary cpu/rows cpu/optimizers cpu/attention
     cpu/map cpu/map_rows cpu/softmax cpu/program cpu/program_refusals cpu/program_fuzz
-    cpu/pieces cpu/epilogue
+    cpu/pieces cpu/interrupt cpu/epilogue
     device/device thread/lanes)
   string(REPLACE "/" "_" target "${name}_test")
   add_executable(${target} core/${name}_test.cc)
@@ -22,7 +22,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL Linux AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # These measure how late a thread is.
-set_tests_properties(cpu_pieces_test thread_lanes_test PROPERTIES RUN_SERIAL ON)
+set_tests_properties(cpu_interrupt_test thread_lanes_test PROPERTIES RUN_SERIAL ON LABELS timed)
 
 # One test asks for more memory than there is and wants the refusal.
 set_tests_properties(cpu_program_test PROPERTIES

@@ -18,7 +18,8 @@ Load loadMap(const Engine& engine, const Op& op) {
     most = std::max(most, operand(engine.program, op, i).elements);
   }
   const auto elements = static_cast<double>(most);
-  return {0.3 * elements * op.steps, static_cast<int64_t>(elements) / kChunk + 1, false};
+  const auto effort = static_cast<double>(mapEffort(engine.program, op));
+  return {0.3 * elements * effort, static_cast<int64_t>(elements) / kChunk + 1, false};
 }
 
 void runMap(Engine& engine, const Op& op, const Piece& piece) {

@@ -10,7 +10,7 @@ namespace {
 
 // Among the operands of a matmul, which reads those before.
 constexpr int kOut = 4;
-// Elements times steps between two polls (KERNELS-H1).
+// Elements times effort between two polls (KERNELS-H1).
 constexpr int64_t kPollWork = 1 << 18;
 
 bool readsByIndex(const DecodedProgram& program, const Op& map, const Value& value) {
@@ -56,6 +56,7 @@ Epilogue::Epilogue(Engine& engine, const Op& product, const Op& map, int lane)
     : engine_(engine),
       product_(operand(engine.program, product, kOut)),
       lane_(lane),
+      betweenPolls_(kPollWork / mapEffort(engine.program, map)),
       task_(mapTask(engine.program, map, engine.workspace.beside(lane))) {}
 
 Finished Epilogue::finished() {
@@ -70,9 +71,8 @@ void Epilogue::run(const float* first, int64_t productRows) {
   int64_t from = first - product_.f32();
   const int64_t to = from + productRows * product_.columns();
   const int64_t length = task_.length;
-  const int64_t most = kPollWork / std::max(task_.stepCount, 1);
   while (from < to && !engine_.lanes.stopped(lane_)) {
-    const int64_t count = std::min(to - from, most);
+    const int64_t count = std::min(to - from, betweenPolls_);
     task_.from = from % length;
     task_.to = std::min(length, task_.from + count);
     const int64_t rows = task_.to - task_.from == length ? count / length : 1;

@@ -26,6 +26,7 @@ class Epilogue {
   Engine& engine_;
   const Value& product_;
   const int lane_;
+  const int64_t betweenPolls_;  // elements
   MapTask task_;
 };
 

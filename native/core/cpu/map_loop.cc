@@ -5,6 +5,21 @@
 namespace ganglion::cpu {
 namespace {
 
+// An elementary function takes 2 to 9 ns with vectors of eight numbers, up to 33 ns without.
+int64_t effortOf(ElementFunction function) {
+  switch (function) {
+    case ElementFunction::exp:
+    case ElementFunction::log:
+    case ElementFunction::tanh:
+    case ElementFunction::erf:
+    case ElementFunction::sin:
+    case ElementFunction::cos:
+      return 8;
+    default:
+      return 1;
+  }
+}
+
 void removeAxis(MapTask* task, int32_t axis) {
   task->rank--;
   for (int32_t next = axis; next < task->rank; next++) {
@@ -86,6 +101,12 @@ uint32_t mapRowLength(const DecodedProgram& program, const Op& op) {
     if (last(i) != 1) return last(i);
   }
   return 1;
+}
+
+int64_t mapEffort(const DecodedProgram& program, const Op& op) {
+  int64_t effort = 0;
+  for (int32_t i = 0; i < op.steps; i++) effort += effortOf(program.steps[op.stepsAt + i].function);
+  return effort;
 }
 
 MapTask mapTask(const DecodedProgram& program, const Op& op, float* scratch) {

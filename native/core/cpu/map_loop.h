@@ -10,6 +10,9 @@ namespace ganglion::cpu {
 // Elements of a row of a map with functions of rows.
 uint32_t mapRowLength(const DecodedProgram& program, const Op& op);
 
+// What one element of a map costs, counted in additions.
+int64_t mapEffort(const DecodedProgram& program, const Op& op);
+
 // The whole of a map, with its steps.
 MapTask mapTask(const DecodedProgram& program, const Op& op, float* scratch);
 

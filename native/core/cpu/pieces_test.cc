@@ -1,7 +1,6 @@
 // KERNELS-H1, NUMERICS-N6: however an operation is cut and on however many lanes it runs, its bits
-// are the same; a call that is interrupted returns in time.
+// are the same.
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <tuple>
 
@@ -13,16 +12,6 @@ using namespace ganglion::cpu;
 using namespace ganglion::testing;
 
 namespace {
-
-// Measured are 0.2 to 3.3 ms; tests share their machine, and those of AArch64 are emulated. Without
-// polls the products of the scalar level alone would take seconds, emulated many minutes.
-#if defined(__aarch64__)
-constexpr std::chrono::milliseconds kLateMost{2000};
-#else
-constexpr std::chrono::milliseconds kLateMost{100};
-#endif
-// The median of so many calls counts: the machine holds a thread up now and then.
-constexpr size_t kCalls = 5;
 
 // A program with every operation, and memory for it.
 class Everything {
@@ -307,77 +296,6 @@ void lateLanes() {
   });
 }
 
-// Long kernels that ask by themselves and many short pieces; the interrupt comes after some
-// milliseconds and the call ends some milliseconds after it.
-void interrupts(const Level& level, int lanes, const ProgramWords& program, size_t floats) {
-  using Clock = std::chrono::steady_clock;
-  struct Alarm {
-    Clock::time_point at;
-  } alarm;
-  const auto raised = [](void* context) {
-    return Clock::now() >= static_cast<Alarm*>(context)->at;
-  };
-  std::vector<float> memory(floats);
-  Engine engine({raised, &alarm});
-  engine.level = &level;
-  CHECK(engine.lanes.resize(lanes, false));
-  useMemory(engine, memory);
-  Message message;
-  const std::vector<int32_t> words = program.words();
-  std::array<Clock::duration, kCalls> lates;
-  for (Clock::duration& late : lates) {
-    alarm.at = Clock::now() + std::chrono::milliseconds(10);
-    CHECK(run(&engine, words.data(), words.size(), &message) == Outcome::interrupted);
-    late = Clock::now() - alarm.at;
-  }
-  std::sort(lates.begin(), lates.end());
-  const Clock::duration late = lates[kCalls / 2];
-  if (!CHECK(late < kLateMost)) {
-    printf("  %s, %d lanes, a program of %zu words: %.0f ms\n", level.name, lanes, words.size(),
-           std::chrono::duration<double, std::milli>(late).count());
-  }
-  // The next call begins anew.
-  alarm.at = Clock::now() + std::chrono::hours(1);
-  const std::vector<int32_t> nothing = ProgramWords().words();
-  CHECK(run(&engine, nothing.data(), nothing.size(), &message) == Outcome::done);
-}
-
-void interruptions() {
-  ProgramWords product;
-  product.value({2048, 2048}, 0, 0);
-  product.value({2048, 2048}, 0, 4u << 22);
-  product.value({2048, 2048}, 0, 8u << 22);
-  for (int i = 0; i < 20; i++) product.op(OpKind::matmul, {0, 1, 2, -1, -1, 0});
-  ProgramWords maps;
-  maps.value({1 << 22}, 0, 0);
-  maps.value({1 << 22}, 0, 4u << 22);
-  for (int i = 0; i < 200; i++) maps.map(ElementFunction::exp, {0}, 1);
-  ProgramWords heads;
-  heads.value({1, 8192, 96}, 0, 0);
-  heads.value({1, 8192, 32}, 0, 4u << 21);
-  heads.value({1, 1, 8192}, 0, 4u << 22);
-  for (int i = 0; i < 20; i++) heads.op(OpKind::attention, {0, -1, 1, 2, 1, 1, 0});
-  ProgramWords windows;
-  windows.value({1, 512, 512, 4}, 0, 0);
-  windows.value({36, 32}, 0, 4u << 20);
-  windows.value({1, 512, 512, 32}, 0, 8u << 20);
-  windows.value({1, 512, 512, 4}, 0, 40u << 20);
-  windows.value({36, 32}, 0, 5u << 20);
-  for (int i = 0; i < 20; i++) {
-    windows.op(OpKind::conv2d, {0, 1, 2, -1, 0, 3, 3, 1, 1, 1, 1});
-    windows.op(OpKind::conv2dGradient, {2, 1, 3, 0, 3, 3, 1, 1, 1, 1});
-    windows.op(OpKind::shardConv2d, {0, 2, 4, 1, 3, 3, 1, 1, 1, 1, 2, 0, 1});
-  }
-  for (const int lanes : {1, 2}) {
-    for (const Level& level : {availableLevels().levels[0], Level{"scalar", &kScalarKernels}}) {
-      interrupts(level, lanes, product, 3u << 22);
-      interrupts(level, lanes, maps, 2u << 22);
-      interrupts(level, lanes, heads, 2u << 22);
-      interrupts(level, lanes, windows, 3u << 22);
-    }
-  }
-}
-
 }  // namespace
 
 int main() {
@@ -387,7 +305,6 @@ int main() {
   lanes();
   borrowedLanes();
   lateLanes();
-  interruptions();
   CHECK(Workspace::liveBytes() == 0);
   return report();
 }

@@ -1,0 +1,124 @@
+// KERNELS-H1: a call that is interrupted returns in time.
+#include <algorithm>
+#include <array>
+#include <chrono>
+
+#include "cpu/operations.h"
+#include "testing/check.h"
+#include "testing/program_words.h"
+
+using namespace ganglion::cpu;
+using namespace ganglion::testing;
+
+namespace {
+
+// Measured are 0.2 to 3.3 ms; tests share their machine, and those of AArch64 are emulated. Without
+// polls the products of the scalar level alone would take seconds, emulated many minutes.
+#if defined(__aarch64__)
+constexpr std::chrono::milliseconds kLateMost{2000};
+#else
+constexpr std::chrono::milliseconds kLateMost{100};
+#endif
+// The median of so many calls counts: the machine holds a thread up now and then.
+constexpr size_t kCalls = 5;
+
+// Long kernels that ask by themselves and many short pieces; the interrupt comes after some
+// milliseconds and the call ends some milliseconds after it.
+void interrupts(const Level& level, int lanes, const ProgramWords& program, size_t floats) {
+  using Clock = std::chrono::steady_clock;
+  struct Alarm {
+    Clock::time_point at;
+  } alarm;
+  const auto raised = [](void* context) {
+    return Clock::now() >= static_cast<Alarm*>(context)->at;
+  };
+  std::vector<float> memory(floats);
+  Engine engine({raised, &alarm});
+  engine.level = &level;
+  CHECK(engine.lanes.resize(lanes, false));
+  engine.arenas.arenas[0] = {reinterpret_cast<char*>(memory.data()), floats * sizeof(float)};
+  Message message;
+  const std::vector<int32_t> words = program.words();
+  std::array<Clock::duration, kCalls> lates;
+  for (Clock::duration& late : lates) {
+    alarm.at = Clock::now() + std::chrono::milliseconds(10);
+    CHECK(run(&engine, words.data(), words.size(), &message) == Outcome::interrupted);
+    late = Clock::now() - alarm.at;
+  }
+  std::sort(lates.begin(), lates.end());
+  const Clock::duration late = lates[kCalls / 2];
+  if (!CHECK(late < kLateMost)) {
+    printf("  %s, %d lanes, a program of %zu words: %.0f ms\n", level.name, lanes, words.size(),
+           std::chrono::duration<double, std::milli>(late).count());
+  }
+  // The next call begins anew.
+  alarm.at = Clock::now() + std::chrono::hours(1);
+  const std::vector<int32_t> nothing = ProgramWords().words();
+  CHECK(run(&engine, nothing.data(), nothing.size(), &message) == Outcome::done);
+}
+
+void interruptions() {
+  ProgramWords product;
+  product.value({2048, 2048}, 0, 0);
+  product.value({2048, 2048}, 0, 4u << 22);
+  product.value({2048, 2048}, 0, 8u << 22);
+  for (int i = 0; i < 20; i++) product.op(OpKind::matmul, {0, 1, 2, -1, -1, 0});
+  ProgramWords maps;
+  maps.value({1 << 22}, 0, 0);
+  maps.value({1 << 22}, 0, 4u << 22);
+  for (int i = 0; i < 200; i++) maps.map(ElementFunction::exp, {0}, 1);
+  ProgramWords heads;
+  heads.value({1, 8192, 96}, 0, 0);
+  heads.value({1, 8192, 32}, 0, 4u << 21);
+  heads.value({1, 1, 8192}, 0, 4u << 22);
+  for (int i = 0; i < 20; i++) heads.op(OpKind::attention, {0, -1, 1, 2, 1, 1, 0});
+  ProgramWords windows;
+  windows.value({1, 512, 512, 4}, 0, 0);
+  windows.value({36, 32}, 0, 4u << 20);
+  windows.value({1, 512, 512, 32}, 0, 8u << 20);
+  windows.value({1, 512, 512, 4}, 0, 40u << 20);
+  windows.value({36, 32}, 0, 5u << 20);
+  for (int i = 0; i < 20; i++) {
+    windows.op(OpKind::conv2d, {0, 1, 2, -1, 0, 3, 3, 1, 1, 1, 1});
+    windows.op(OpKind::conv2dGradient, {2, 1, 3, 0, 3, 3, 1, 1, 1, 1});
+    windows.op(OpKind::shardConv2d, {0, 2, 4, 1, 3, 3, 1, 1, 1, 1, 2, 0, 1});
+  }
+  for (const int lanes : {1, 2}) {
+    for (const Level& level : {availableLevels().levels[0], Level{"scalar", &kScalarKernels}}) {
+      interrupts(level, lanes, product, 3u << 22);
+      interrupts(level, lanes, maps, 2u << 22);
+      interrupts(level, lanes, heads, 2u << 22);
+      interrupts(level, lanes, windows, 3u << 22);
+    }
+  }
+}
+
+// A call asks between the pieces of a map. Without vectors the slowest function takes 33 ns.
+void piecesOfMaps() {
+  using enum ElementFunction;
+  constexpr int32_t kElements = 1 << 22;
+  constexpr uint32_t kInTwoMilliseconds = 60000;
+  std::vector<float> memory(2 * kElements);
+  Engine engine;
+  engine.arenas.arenas[0] = {reinterpret_cast<char*>(memory.data()), memory.size() * sizeof(float)};
+  for (const ElementFunction function : {exp, log, tanh, erf, sin, cos}) {
+    ProgramWords program;
+    program.value({kElements}, 0, 0);
+    program.value({kElements}, 0, 4 * kElements);
+    program.map(function, {0}, 1);
+    const std::vector<int32_t> words = program.words();
+    Message message;
+    CHECK(decode(words.data(), words.size(), engine.arenas, &engine.program, &message));
+    const uint32_t pieces = pieceCount(kMapOperation.load(engine, engine.program.ops[0]), 1);
+    CHECK(kElements / pieces <= kInTwoMilliseconds);
+  }
+}
+
+}  // namespace
+
+int main() {
+  piecesOfMaps();
+  interruptions();
+  CHECK(Workspace::liveBytes() == 0);
+  return report();
+}

@@ -17,7 +17,8 @@ set(CMAKE_VISIBILITY_INLINES_HIDDEN ON)
 # NUMERICS-N2: no compiler joins a product and a sum on its own.
 add_compile_options(-Wall -Wextra -ffp-contract=off)
 if(GANGLION_SANITIZE)
-  add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -g)
+  # Lines are enough for a report. With -O3 -g the compiler takes twice as long.
+  add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -O1 -g1)
   add_link_options(-fsanitize=address,undefined)
 endif()
 
@@ -34,9 +35,8 @@ elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
   # Before it has given out registers, gcc moves loads so far up that the sums of a tile spill.
   set(neon_flags $<$<CXX_COMPILER_ID:GNU>:-fno-schedule-insns>)
 endif()
-set(level_optimization -O3)
-if(GANGLION_SANITIZE)
-  set(level_optimization -O1)  # -O3 with sanitizers compiles for minutes
+if(NOT GANGLION_SANITIZE)
+  set(level_optimization -O3)
 endif()
 set(level_objects)
 foreach(level IN LISTS levels)
@@ -107,6 +107,10 @@ add_library(core STATIC
 target_include_directories(core PUBLIC core)
 find_package(Threads REQUIRED)
 target_link_libraries(core PUBLIC Threads::Threads ${CMAKE_DL_LIBS})
+# Most files here are short, and their time is that of these headers.
+set(headers <algorithm> <functional> <map> <memory> <optional> <stdexcept> <string>
+  <unordered_map> <vector>)
+target_precompile_headers(core PRIVATE ${headers})
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/generated/layouts.h)
   target_sources(core PRIVATE core/layouts.cc)
 endif()
@@ -122,10 +126,6 @@ else()
   target_include_directories(ganglion_native PRIVATE ${CMAKE_JS_INC})
   target_compile_definitions(ganglion_native PRIVATE NAPI_VERSION=8)
   target_link_libraries(ganglion_native PRIVATE core ${CMAKE_JS_LIB})
-  # Most files here are short, and their time is that of these headers.
-  set(headers <algorithm> <functional> <map> <memory> <optional> <stdexcept> <string>
-    <unordered_map> <vector>)
-  target_precompile_headers(core PRIVATE ${headers})
   target_precompile_headers(ganglion_native PRIVATE ${headers})
   # Not part of the package.
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/core/testing AND CMAKE_SYSTEM_NAME STREQUAL Linux)

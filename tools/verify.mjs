@@ -4,8 +4,8 @@
  * runs whatever failed before it, and what failed is said once more at the end. The last line is
  * `N passed, N failed, N skipped`, in which a step counts as one.
  *
- * Many steps use one core, or wait. So those that only keep compilers busy run beside the others,
- * one after the other and with what processor time these leave.
+ * Many steps use one core, or wait. So those that only compute run beside the others, one after the
+ * other and with what processor time these leave.
  */
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { workspaceFolders } from './bootstrap/build.mjs';
 import { root } from './bootstrap/paths.mjs';
 import { readOptions } from './command/options.mjs';
 import { lastLine, readLastLine, seconds } from './test/summary.mjs';
-import { BUILD, compilerSteps, lastSteps, steps } from './verify/steps.mjs';
+import { BUILD, lastSteps, patientSteps, steps } from './verify/steps.mjs';
 
 const STEP_LIMIT_MS = 600_000;
 const TEST_LIMIT_MS = 1_000_000;
@@ -117,7 +117,7 @@ const published = workspaceFolders(root).filter(
 );
 const failures = values['skip-test'] ? [] : await runTests(counts);
 failures.push(...(await runStep(BUILD, counts)));
-const beside = compilerSteps.map((step) =>
+const beside = patientSteps.map((step) =>
   ({ ...step, givesWay: true, limitMs: GIVING_WAY_LIMIT_MS }));
 const lanes = [steps(published), beside].map((list) => runSteps(list, counts));
 failures.push(...(await Promise.all(lanes)).flat());

@@ -70,7 +70,6 @@ const COVERAGE = {
   echo: true,
 };
 
-const inNative = (script) => [...npmCommand(), 'run', '--silent', script, '-w', 'native'];
 const withoutCompiler = () =>
   (runs('g++') && runs('cmake') ? undefined : 'apt-get install g++ cmake');
 
@@ -86,6 +85,15 @@ const CORES = [
       : 'apt-get install cmake g++-aarch64-linux-gnu qemu-user'),
   },
 ];
+
+/** Builds each core, and runs the tests that the options of ctest choose. */
+const coreSteps = (suffix, ...options) => CORES.map(({ build, title, skip }) => ({
+  name: `${title}${suffix}`,
+  command:
+    [...npmCommand(), 'run', '--silent', `test:core:${build}`, '-w', 'native', '--', ...options],
+  fix: 'native/README.md says how to run the tests of the core alone',
+  skip,
+}));
 
 /** KERNELS-K6. The bundle takes what these have compiled. */
 const COMPILE_MATRIX = TARGETS.map((target) => ({
@@ -151,7 +159,7 @@ export const steps = (published) => [
     limitMs: 1_200_000,
   },
   {
-    // Beside vitest, which runs this project from its sources: Dawn's thread is from `dist`.
+    // A process of its own: Dawn's driver is that of the whole process.
     name: 'kit on Dawn',
     command: node('packages/gpu/dist/fixtures/kit-program.js', 'metal'),
     fix: 'the cases that failed are named above',
@@ -162,8 +170,8 @@ export const steps = (published) => [
   COVERAGE,
 ];
 
-/** Steps that keep compilers busy, and do not mind when. */
-export const compilerSteps = [
+/** Steps that only compute, and do not mind when. */
+export const patientSteps = [
   ...COMPILE_MATRIX,
   {
     name: 'bundle',
@@ -171,19 +179,8 @@ export const compilerSteps = [
     fix: 'BUNDLE-2: find what has grown, with tar -tvf .bootstrap/bundle.tar.gz',
     skip: () => (`${process.platform}-${process.arch}` === 'linux-x64' ? undefined : 'linux-x64'),
   },
-  ...CORES.map(({ build, title, skip }) => ({
-    name: `${title}: build`,
-    command: inNative(`build:core:${build}`),
-    fix: 'correct what the compiler names',
-    skip,
-  })),
+  ...coreSteps('', '--label-exclude', 'timed'),
 ];
 
-/** When all others are done: some of these tests measure times. */
-export const lastSteps = CORES.map(({ build, title, skip }) => ({
-  name: title,
-  command: inNative(`test:core:${build}`),
-  fix: 'native/README.md says how to run one test alone',
-  skip,
-  limitMs: 900_000,
-}));
+/** When all others are done: these tests measure times. */
+export const lastSteps = coreSteps(': timed tests', '--label-regex', 'timed', '--no-tests=error');

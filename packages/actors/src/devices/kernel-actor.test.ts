@@ -35,7 +35,8 @@ function device(
   name: 'failing' | 'sound' | 'several',
   options: Partial<DeviceSupervisorOptions> = {},
 ): ReturnType<typeof deviceSupervisor> {
-  const backend = { module: new URL('../fixtures/failing-device.ts', import.meta.url).href, name };
+  const module = new URL('../../dist/fixtures/failing-device.js', import.meta.url).href;
+  const backend = { module, name };
   return deviceSupervisor({ backend, workers: 1, memory: [block(2 ** 15, 2 ** 15)], ...options });
 }
 
@@ -368,7 +369,7 @@ const QUADRUPLE: Program = {
 const fake = (words: string): unknown => vi.stubEnv('GANGLION_FAKE_CUDA', words);
 
 async function superviseFake({ system, run }: Bench, name: string): Promise<Kernel> {
-  const module = new URL('../fixtures/fake-gpu.ts', import.meta.url).href;
+  const module = new URL('../../dist/fixtures/fake-gpu.js', import.meta.url).href;
   const spec = device('sound', { backend: { module, name: 'fakeGpus' }, device: name });
   const children = [child('fake', spec, { restart: 'temporary' })];
   const tree = await run(system.supervise('Fake', supervisor({ children })));

@@ -104,7 +104,7 @@ describe('layers', () => {
   });
 
   it('loads the one definition that a module exports', async () => {
-    const module = new URL('../fixtures/small.ts', import.meta.url).href;
+    const module = new URL('../../dist/fixtures/small.js', import.meta.url).href;
     expect((await loadDefinition(module)).batch).toBe(34);
   });
 });

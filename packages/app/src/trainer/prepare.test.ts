@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { resolveTrainOptions } from './options.js';
 import { prepare } from './prepare.js';
 
-const GPT = new URL('../fixtures/tiny-gpt.ts', import.meta.url);
+const GPT = new URL('../../dist/fixtures/tiny-gpt.js', import.meta.url);
 const native = 'data:text/javascript,export const native = () => ({ kernels: { run() {} } })';
 
 test.each([

@@ -1,8 +1,9 @@
+import { transformSync } from '@swc/core';
 import { describe, expect, it } from 'vitest';
 import type { MakeLinks } from '../fixtures/link-nodes.js';
 import { LinkNodes } from '../fixtures/link-nodes.js';
-import { mutatedLinks } from '../fixtures/mutated-links.js';
-import type { Mutation } from '../fixtures/mutated-raft.js';
+import type { Mutation } from '../fixtures/mutated.js';
+import { mutated } from '../fixtures/mutated.js';
 import { links } from './links.js';
 
 const SEEDS = 100;
@@ -67,7 +68,7 @@ const MISTAKES: readonly (Mutation & { readonly found: RegExp })[] = [
 
 describe('CLUSTER-C8: the account of frames notices a link that', () => {
   it.each(MISTAKES)('$name', async ({ found, ...mistake }) => {
-    const make = await mutatedLinks(mistake, (file) => import(/* @vite-ignore */ file));
-    await expect(runSeeds(make)).rejects.toThrow(found);
+    const wrong = await mutated<{ links: MakeLinks }>('links/links.js', mistake, transformSync);
+    await expect(runSeeds(wrong.links)).rejects.toThrow(found);
   });
 });

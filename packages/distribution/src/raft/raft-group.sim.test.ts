@@ -1,7 +1,7 @@
 import { transformSync } from '@swc/core';
 import { describe, expect, it } from 'vitest';
-import type { Mutation } from '../fixtures/mutated-raft.js';
-import { mutatedRaftNode } from '../fixtures/mutated-raft.js';
+import type { Mutation } from '../fixtures/mutated.js';
+import { mutated } from '../fixtures/mutated.js';
 import type { RaftGroupOptions } from '../fixtures/raft-group.js';
 import { RaftGroup } from '../fixtures/raft-group.js';
 import { earlierTermScene } from '../fixtures/raft-scenes.js';
@@ -130,26 +130,26 @@ const COUNTS_EARLIER_TERMS: Mutation = {
   wrong: 'agreed <= log.committed',
 };
 
-function compile(source: string): string {
-  const jsc = { target: 'es2022', parser: { syntax: 'typescript' } } as const;
-  return transformSync(source, { jsc }).code;
+async function mutatedRaftNode(mistake: Mutation): Promise<typeof RaftNode> {
+  type Module = { readonly RaftNode: typeof RaftNode };
+  return (await mutated<Module>('raft/raft-node.js', mistake, transformSync)).RaftNode;
 }
 
 describe('CLUSTER-C9: the checks notice a node that', { tags: 'long' }, () => {
   it.each(MISTAKES)('$name', async (mistake) => {
-    const Node = await mutatedRaftNode(mistake, compile);
+    const Node = await mutatedRaftNode(mistake);
     expect(() => runSeeds(SEEDS, { Node })).toThrow(/^seed \d+: AssertionError/);
   });
 
   it.each(MISTAKES_WITH_OBSERVERS)('$name', async (mistake) => {
-    const Node = await mutatedRaftNode(mistake, compile);
+    const Node = await mutatedRaftNode(mistake);
     expect(() => runSeeds(OBSERVED_SEEDS, { Node, observers: true }))
       .toThrow(/^seed \d+: AssertionError/);
   });
 
   // Too rare for chance: it takes three leaders in the order of the scene.
   it('commits by count what is of an earlier term', async () => {
-    const Node = await mutatedRaftNode(COUNTS_EARLIER_TERMS, compile);
+    const Node = await mutatedRaftNode(COUNTS_EARLIER_TERMS);
     expect(() => earlierTermScene(Node)).toThrow(/early/);
   });
 

@@ -1,6 +1,7 @@
 import { constants } from 'node:fs';
-import { mkdtemp, open, rm } from 'node:fs/promises';
+import promises, { mkdtemp, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -8,23 +9,22 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { nodeStorage } from './node-storage.js';
 
-vi.mock('node:fs/promises', { spy: true });
-const actual = await vi.importActual<{ open: typeof open }>('node:fs/promises');
-
+const { open } = promises;
 const REFUSAL = Object.assign(new Error('invalid argument'), { code: 'EINVAL' });
 
 it.each(['open', 'read'])('LOG-1: if a direct %s is refused, batches are synced', async (call) => {
   const root = await mkdtemp(join(tmpdir(), 'ganglion-files-'));
   onTestFinished(() => rm(root, { recursive: true }));
   const handles: FileHandle[] = [];
-  vi.mocked(open).mockImplementation(async (path, flags) => {
+  vi.spyOn(promises, 'open').mockImplementation(async (path, flags) => {
     const isDirect = typeof flags === 'number' && (flags & constants.O_DIRECT) !== 0;
     if (isDirect && call === 'open') throw REFUSAL;
-    const handle = await actual.open(path, isDirect ? 'r+' : flags);
+    const handle = await open(path, isDirect ? 'r+' : flags);
     if (isDirect) vi.spyOn(handle, 'read').mockRejectedValue(REFUSAL);
     handles.push(handle);
     return handle;
   });
+  syncBuiltinESMExports();
   const log = await nodeStorage({ root }).openLog('log');
   const syncs = handles.filter(({ fd }) => fd >= 0).map((handle) => vi.spyOn(handle, 'datasync'));
   for (const batch of [1, 2]) {

@@ -1,7 +1,8 @@
 /**
  * Seeded runs in which nodes join, leave and restart in quick succession. The simulation of a
- * cluster has faults instead, and none of its nodes leaves.
+ * cluster has faults too, but seconds between them.
  */
+import assert from 'node:assert/strict';
 import { seededRandom } from '@ganglion/runtime';
 import type { Random } from '@ganglion/runtime/contract';
 import { expect, it } from 'vitest';
@@ -12,6 +13,8 @@ import { seeds } from './discovery.js';
 const IDS = [...'abcdefgh'];
 const CHANGES = 8;
 const SETTLE_MS = 20_000;
+/** Far less than `quorumMs`, after which a node goes that nobody has let go. */
+const LEAVE_MS = 6_000;
 
 function pick<T>(random: Random, among: readonly T[]): T {
   return among[random.below(among.length)];
@@ -47,7 +50,10 @@ class Churn {
     }
     const [id, member] = pick(this.#random, [...this.members]);
     this.members.delete(id);
+    const { clock } = this.machines.time;
+    const endMs = clock.monotonicMs() + LEAVE_MS;
     await (kind === 'leave' ? member.leave() : member.stop());
+    assert(clock.monotonicMs() < endMs, `the ${kind} of ${id} took more than ${LEAVE_MS} ms`);
     await this.machines.crash(id);
     if (kind === 'leave') this.#free.add(id);
     else await this.join(id);

@@ -53,6 +53,7 @@ export class ClusterNode implements Cluster {
   #isLeaving = false;
   /** It is no member any more. */
   #isOver = false;
+  #onOver: () => void = () => undefined;
   #left: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
   readonly ended: Promise<Error | undefined>;
@@ -192,7 +193,9 @@ export class ClusterNode implements Cluster {
     this.#isLeaving = true;
     try {
       const command = encodeCommand({ kind: 'leave', id, boot });
-      await this.#log.reached(await consensus.propose(command));
+      // The group may let go of this node before it has told it of the entry.
+      const reached = consensus.propose(command).then((index) => this.#log.reached(index));
+      await Promise.race([reached, new Promise<void>((resolve) => (this.#onOver = resolve))]);
     } catch (error) {
       // A snapshot, or another member, may tell of the decision instead of its entry.
       const isCommitted =
@@ -363,7 +366,7 @@ export class ClusterNode implements Cluster {
     if (this.#isOver) return; // the log, gossip and other members may all say so
     this.#isOver = true;
     if (this.#self !== undefined) this.#roll.end(kind, this.#self);
-    if (this.#isLeaving) return;
+    if (this.#isLeaving) return this.#onOver();
     const { id, cluster } = this.#parts.options;
     const reason = new DistributionError('DISTRIBUTION_STOPPED',
       `the cluster ${cluster} has removed ${id}: start it again to join anew`);

@@ -4,7 +4,8 @@
  *
  * FAREWELL-1: when all have left, nobody goes on and says so. They stay only for as long as it
  *   takes to tell each other of that.
- * FAREWELL-2: it waits for no lease any more, or the next in line would wait for that lease's end.
+ * FAREWELL-2: it waits for no lease any more, and takes none that is on its way to it. The next in
+ *   line would else wait for that lease's end.
  */
 import type { Timer } from '@ganglion/runtime/contract';
 import type { ClusterNodeParts } from './node-parts.js';

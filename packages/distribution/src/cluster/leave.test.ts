@@ -65,6 +65,24 @@ it.each([0, 1])('FAREWELL-2: a lease passes over node %i, which waited and has l
   await machines.pass(wanted, 1_000);
 });
 
+it('FAREWELL-2: a lease that falls to a node as it leaves goes on to the next', async () => {
+  for (let ms = 0; ms < 120; ms += 8) {
+    const { machines, nodes: [, leaver, holder, next] } = await started(['a', 'b', 'c', 'd']);
+    const held = await machines.pass(holder.consensus.lease('desk'));
+    // Its work under the lease takes longer than the node stays.
+    let isTaken = false;
+    void leaver.consensus.lease('desk').then(() => (isTaken = true), () => undefined);
+    await machines.time.run(100);
+    const wanted = next.consensus.lease('desk');
+    let wasTaken = false;
+    leaver.onChange(() => (wasTaken = isTaken));
+    const released = machines.time.timers.sleep(ms).then(() => held.release());
+    await machines.pass(Promise.all([leaver.leave(), released]));
+    if (!wasTaken) await machines.pass(wanted, 1_000);
+    expect(isTaken, `${ms} ms`).toBe(wasTaken);
+  }
+});
+
 it('CLUSTER-C6: what a node holds stays its own while it leaves', async () => {
   const { machines, nodes: [a, b] } = await started(['a', 'b', 'c']);
   const held = await machines.pass(b.consensus.lease('desk'));

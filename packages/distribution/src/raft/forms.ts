@@ -47,7 +47,7 @@ export const commandForm: Form<GroupCommand | Expiry> = oneOf<GroupCommand | Exp
   release: { ...issued, name: text, epoch: count },
   renew: issued,
   expire: { node: text, boot: count, renewals: count },
-  withdraw: issued,
+  withdraw: { ...issued, kept: listOf(count) },
 });
 
 /** What the data of a snapshot says. */

@@ -3,7 +3,7 @@ import type { Effect, GroupCommand } from './group-state.js';
 import { GroupState } from './group-state.js';
 
 type Content = { kind: 'renew' } | { kind: 'acquire'; name: string } |
-  { kind: 'release'; name: string; epoch: number };
+  { kind: 'release'; name: string; epoch: number } | { kind: 'withdraw'; kept: number[] };
 
 const issued = (node: string, ticket: number, content: Content, boot = 1): GroupCommand =>
   ({ node, boot, ticket, ...content });
@@ -78,4 +78,19 @@ it('GROUP-3: one holder, the others in order up to the limit; only the holder re
   expect(texts(state.apply(issued('b', 2, release)))).toEqual(['b 2 done']);
   expect(texts(state.apply(issued('a', 2, release)))).toEqual(['a 2 done', 'b 1 held 2']);
   expect(texts(state.apply(issued('a', 3, release)))).toEqual(['a 3 done']);
+});
+
+it('GROUP-3: who withdraws keeps the leases that it names, and no other claim', () => {
+  const state = new GroupState(8);
+  state.apply(issued('b', 1, acquire('awaited')));
+  ['known', 'unknown', 'awaited', 'known'].forEach((name, at) =>
+    state.apply(issued('a', at + 1, acquire(name))));
+  ['known', 'unknown', 'awaited'].forEach((name, at) =>
+    state.apply(issued('c', at + 1, acquire(name))));
+  expect(texts(state.apply(issued('a', 5, { kind: 'withdraw', kept: [2] }))))
+    .toEqual(['a 5 done', 'c 2 held 4']);
+  expect(texts(state.apply(issued('b', 2, { kind: 'release', name: 'awaited', epoch: 1 }))))
+    .toEqual(['b 2 done', 'c 3 held 5']);
+  expect(texts(state.apply(issued('a', 6, { kind: 'release', name: 'known', epoch: 2 }))))
+    .toEqual(['a 6 done', 'c 1 held 6']);
 });

@@ -24,8 +24,8 @@ export type GroupCommand = Session & { readonly ticket: number } & (
   | { readonly kind: 'acquire'; readonly name: string }
   | { readonly kind: 'release'; readonly name: string; readonly epoch: number }
   | { readonly kind: 'renew' }
-  /** It waits for no lease any more, and keeps those that it holds. */
-  | { readonly kind: 'withdraw' }
+  /** It gives up all claims but the leases of these epochs: also one that it has yet to hear of. */
+  | { readonly kind: 'withdraw'; readonly kept: readonly number[] }
 );
 
 /** The leader ends a session that was not renewed since it had been so often. */
@@ -113,7 +113,7 @@ export class GroupState {
     const done: Effect = { kind: 'done', node, boot, ticket };
     if (ended.length === 0 && command.kind === 'commands') return [done];
     if (command.kind === 'acquire') return [...ended, done, ...this.#acquire(command)];
-    if (command.kind === 'withdraw') this.#withdraw(node);
+    if (command.kind === 'withdraw') return [...ended, done, ...this.#withdraw(command)];
     return [...ended, done, ...(command.kind === 'release' ? this.#release(command) : [])];
   }
 
@@ -179,9 +179,10 @@ export class GroupState {
     return this.#claim(name, epoch, waiting, holder);
   }
 
-  #withdraw(node: string): void {
-    for (const [name, { claims: [holder] }] of this.#leases)
-      this.#keep(name, (claim) => claim === holder || claim.node !== node);
+  #withdraw({ node, kept }: Session & { readonly kept: readonly number[] }): readonly Effect[] {
+    return [...this.#leases].flatMap(([name, { epoch, claims: [holder] }]) =>
+      this.#keep(name, (claim) =>
+        claim.node !== node || (claim === holder && kept.includes(epoch))));
   }
 
   #keep(name: string, isKept: (claim: Claim) => boolean): readonly Effect[] {

@@ -16,6 +16,10 @@ export class HeldLeases {
     return this.#epochs.size;
   }
 
+  get epochs(): readonly number[] {
+    return [...this.#epochs];
+  }
+
   add(epoch: number): void {
     this.#epochs.add(epoch);
   }

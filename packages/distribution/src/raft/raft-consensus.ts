@@ -72,6 +72,7 @@ export class RaftConsensus implements Consensus {
   #telling: Timer | undefined;
   /** Another member waits for what is committed next. */
   #isAwaited = false;
+  #withdrawn: DistributionError | undefined;
   #stopped: DistributionError | undefined;
 
   constructor(options: ResolvedRaftOptions, { store, boot, close }: MemberDisk) {
@@ -135,13 +136,17 @@ export class RaftConsensus implements Consensus {
   }
 
   async lease(name: string): Promise<Lease> {
+    if (this.#withdrawn !== undefined) throw this.#withdrawn;
     const epoch = await this.#submit({ kind: 'acquire', name });
     return this.#held.lease(name, epoch, () => this.#submit({ kind: 'release', name, epoch }));
   }
 
-  /** Before a stop: the calls of `lease` that wait are passed over, if the group hears of it. */
+  /** Before a stop: calls of `lease` are rejected, and passed over if the group hears of it. */
   withdraw(): void {
-    if (this.#submissions.hasClaims) this.#submit({ kind: 'withdraw' }).catch(() => undefined);
+    this.#withdrawn = new DistributionError('DISTRIBUTION_STOPPED', 'this node has left');
+    if (!this.#submissions.hasClaims) return;
+    this.#submissions.endClaims(this.#withdrawn);
+    this.#submit({ kind: 'withdraw', kept: this.#held.epochs }).catch(() => undefined);
   }
 
   members(): readonly string[] {
@@ -195,9 +200,7 @@ export class RaftConsensus implements Consensus {
 
   #renew(nowMs: number): void {
     this.#renewalMs = Infinity;
-    const end = (): void => {
-      this.#renewalMs = nowMs;
-    };
+    const end = (): void => void (this.#renewalMs = nowMs);
     this.#submissions.add({ kind: 'renew' }, { resolve: end, reject: end });
   }
 

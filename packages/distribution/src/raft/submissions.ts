@@ -185,6 +185,13 @@ export class Submissions {
         'the command was committed while this member was cut off: its index is unknown'));
   }
 
+  /** Ends those that wait for leases. */
+  endClaims(error: DistributionError): void {
+    for (const [ticket, { kind }] of this.#submissions) {
+      if (kind === 'acquire') this.settle(ticket, error);
+    }
+  }
+
   /** Ends all that wait. */
   end(error: DistributionError): void {
     this.#closeBatch();

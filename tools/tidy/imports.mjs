@@ -49,6 +49,10 @@ export function packageOf(specifier) {
   return { name: match[1], entry: match[2] === undefined ? '.' : `.${match[2]}` };
 }
 
+/** The source of a file that a package.json names. */
+export const toSource = (target) =>
+  target.replace(/^\.\/dist\//, './src/').replace(/\.js$/, '.ts');
+
 /** Path of the file that a relative specifier, or a specifier of one of our packages, means. */
 export function resolveImport(tree, file, specifier) {
   if (specifier.startsWith('.')) {
@@ -57,7 +61,7 @@ export function resolveImport(tree, file, specifier) {
   }
   const target = packageOf(specifier);
   const manifest = tree.manifests.find(({ name }) => name === target?.name);
-  const source = manifest?.exports?.[target.entry]?.['@ganglion/source'];
-  if (source === undefined) return undefined;
-  return posix.join(posix.dirname(manifest.path), source);
+  const built = manifest?.exports?.[target.entry]?.default;
+  if (built === undefined) return undefined;
+  return posix.join(posix.dirname(manifest.path), toSource(built));
 }

@@ -142,7 +142,7 @@ const failing = [
     'a contract that imports an implementation, its own or a lower one',
     {
       'packages/memory/package.json': manifest('memory', {
-        exports: { '.': { '@ganglion/source': './src/index.ts' } },
+        exports: { '.': { default: './dist/index.js' } },
       }),
       'packages/memory/src/index.ts': '',
       'packages/gpu/src/tape.ts': '',
@@ -267,7 +267,7 @@ const failing = [
     'a file that nothing uses, and one that only a test uses',
     {
       'packages/gpu/package.json': manifest('gpu', {
-        exports: { '.': { '@ganglion/source': './src/index.ts' } },
+        exports: { '.': { default: './dist/index.js' } },
       }),
       'packages/gpu/src/index.ts': '',
       'packages/gpu/src/lost.ts': '',
@@ -303,7 +303,7 @@ const clean = {
     '- **KERNELS-M1** Arenas.\n  Proven by: `packages/gpu/src/tape.test.ts`\n' +
     '- **KERNELS-M2** Pools.\n  Comes with: device pools.\n',
   'packages/memory/package.json': manifest('memory', {
-    exports: { './contract': { '@ganglion/source': './src/contract.ts' } },
+    exports: { './contract': { default: './dist/contract.js' } },
   }),
   'packages/memory/src/contract.ts': "export { MemoryError } from './errors.js';\n",
   'packages/memory/src/errors.ts': 'export class MemoryError {}\n',
@@ -312,8 +312,8 @@ const clean = {
     peerDependencies: { '@ganglion/native': '1' },
     peerDependenciesMeta: { '@ganglion/native': { optional: true } },
     exports: {
-      '.': { '@ganglion/source': './src/index.ts' },
-      './contract': { '@ganglion/source': './src/contract.ts' },
+      '.': { default: './dist/index.js' },
+      './contract': { default: './dist/contract.js' },
     },
     imports: { '#worker': './dist/worker.js' },
   }),

@@ -1,8 +1,6 @@
 /** Source files that no entry point, script or test fixture leads to. */
 import { posix } from 'node:path';
-import { importsOf, resolveImport } from '../imports.mjs';
-
-const toSource = (target) => target.replace(/^\.\/dist\//, './src/').replace(/\.js$/, '.ts');
+import { importsOf, resolveImport, toSource } from '../imports.mjs';
 
 function* targetsOf(value) {
   if (typeof value === 'string') yield value;

@@ -1,6 +1,12 @@
 /** Majorities of a configuration. */
 import type { Configuration } from './contract.js';
 
+/** An election that a node stands in. */
+export interface Election {
+  readonly pre: boolean;
+  readonly votes: Map<string, boolean>;
+}
+
 /** How an election stands. */
 export type Outcome = 'won' | 'lost' | 'open';
 

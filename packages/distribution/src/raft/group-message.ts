@@ -6,6 +6,7 @@ import {
 import type { MemberChange } from '../contract.js';
 import type { RaftMessage } from './contract.js';
 import { commandForm, entryForm, snapshotForm } from './forms.js';
+import { inParts } from './in-parts.js';
 
 /** Raft's messages, and what a leader is asked for. */
 export type GroupMessage =
@@ -13,6 +14,15 @@ export type GroupMessage =
   /** Commands of the group's, each encoded as it will be in the log. */
   | { readonly kind: 'submit'; readonly to: string; readonly commands: readonly Uint8Array[] }
   | { readonly kind: 'change'; readonly to: string; readonly change: MemberChange };
+
+/** Of commands in one message to the leader. */
+const SUBMIT_BYTES_MAX = 1_048_576;
+
+/** The messages that bring commands to a leader, in order. */
+export function submitsOf(to: string, commands: readonly Uint8Array[]): readonly GroupMessage[] {
+  return inParts(commands, ({ length }) => length, SUBMIT_BYTES_MAX)
+    .map((part) => ({ kind: 'submit', to, commands: part }));
+}
 
 const RAFT = { from: text, to: text, term: count };
 

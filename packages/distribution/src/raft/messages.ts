@@ -1,6 +1,8 @@
 /** What the kind of a message says about it. */
 import type { Letter, RaftMessage, Ready } from './contract.js';
 
+export type MessageOf<Kind> = Extract<RaftMessage, { readonly kind: Kind }>;
+
 /**
  * Whether a message may leave before what goes with it is stored, in a term that is: a leader's
  * entries count for it only when they are on its own disk too (§10.2.1). A `fetch` may not, so that

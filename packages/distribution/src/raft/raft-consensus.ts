@@ -18,11 +18,10 @@ import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js'
 import { Electorate } from './electorate.js';
 import { commandForm, encodeGroup, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
-import { decodeMessage, encodeMessage } from './group-message.js';
+import { decodeMessage, encodeMessage, submitsOf } from './group-message.js';
 import type { Effect } from './group-state.js';
 import { GroupState } from './group-state.js';
 import { HeldLeases } from './held-leases.js';
-import { inParts } from './in-parts.js';
 import { LeaseWatch } from './lease-watch.js';
 import type { MemberDisk } from './member-disk.js';
 import { nextBoot } from './member-disk.js';
@@ -31,6 +30,7 @@ import { RaftDriver } from './raft-driver.js';
 import { RaftNode } from './raft-node.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
 import { Reads } from './reads.js';
+import { lossBy, scrutinised } from './scrutiny.js';
 import { Source } from './source.js';
 import type { Caller, Content } from './submissions.js';
 import { Submissions } from './submissions.js';
@@ -39,8 +39,6 @@ import { Submissions } from './submissions.js';
 const RENEWALS = 3;
 /** What is committed is told to the others after so long, if no entries have told it before. */
 const TELL_MS = 5;
-/** Of commands in one message to the leader. */
-const SUBMIT_BYTES_MAX = 1_048_576;
 
 /** See the file's header; `raft()` makes one. */
 export class RaftConsensus implements Consensus {
@@ -94,7 +92,8 @@ export class RaftConsensus implements Consensus {
     this.#configuration = stored.snapshot.configuration;
     this.#node = new RaftNode({ id, random, trailingEntries, joinedEntry }, stored);
     this.#links = new MessageLinks<GroupMessage>({
-      transport, clock, addressOf, encode: encodeMessage, decode: decodeMessage,
+      transport, clock, addressOf, encode: encodeMessage,
+      decode: (frame) => scrutinised(decodeMessage(frame), this.#node),
       receive: (message) => this.#receive(message),
     });
     this.#driver = new RaftDriver({
@@ -252,9 +251,7 @@ export class RaftConsensus implements Consensus {
       for (const command of commands) attempt(() => this.#node.propose(command));
       return;
     }
-    for (const part of inParts(commands, ({ length }) => length, SUBMIT_BYTES_MAX)) {
-      this.#send({ kind: 'submit', to: leader, commands: part });
-    }
+    for (const message of submitsOf(leader, commands)) this.#send(message);
   }
 
   #send(message: GroupMessage): void {
@@ -286,6 +283,8 @@ export class RaftConsensus implements Consensus {
   }
 
   #step(message: RaftMessage): void {
+    const loss = lossBy(message, this.#node);
+    if (loss !== undefined) return this.#end(loss);
     this.#node.step(message);
     this.#electorate.hear(message);
     if (message.kind !== 'fetched') return;

@@ -11,25 +11,19 @@
  */
 import assert from 'node:assert/strict';
 import { DistributionError } from '../errors.js';
+import type { Election } from './configuration.js';
 import { isMember, isVoter, membersOf, outcomeOf } from './configuration.js';
 import type {
   ConfirmedRead, HardState, Letter, RaftMessage, RaftStatus, Ready, Snapshot, StoredState,
 } from './contract.js';
 import { Fetches } from './fetches.js';
 import { Leader } from './leader.js';
+import type { MessageOf } from './messages.js';
 import { answerToStale, byUrgency, isLeaders } from './messages.js';
 import type { RaftNodeOptions, ResolvedRaftNodeOptions } from './options.js';
 import { resolveRaftNodeOptions } from './options.js';
 import { RaftLog } from './raft-log.js';
 import { Silence } from './silence.js';
-
-type MessageOf<Kind> = Extract<RaftMessage, { readonly kind: Kind }>;
-
-/** An election that this node stands in. */
-interface Election {
-  readonly pre: boolean;
-  readonly votes: Map<string, boolean>;
-}
 
 /** See the file's header. */
 export class RaftNode {
@@ -67,6 +61,10 @@ export class RaftNode {
     const { committed, lastIndex } = this.#log;
     const { term } = this.#hardState;
     return { role: this.#role(), term, leader: this.#leaderId, committed, lastIndex };
+  }
+
+  get log(): Pick<RaftLog, 'committed' | 'lastIndex' | 'latest' | 'termOf'> {
+    return this.#log;
   }
 
   /** Time passes. */

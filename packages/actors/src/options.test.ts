@@ -40,6 +40,7 @@ describe('resolveActorSystemOptions', () => {
     ['slots is 1023; 2 workers need at least 1024', { workers: 2, slots: 1_023 }],
     ['heapMiB is 8; 100 workers need at least 102', { heapMiB: 8, workers: 100 }],
     ['checks is all; it must be one of development, off', { checks: 'all' }],
+    ['clusterData must be plain data', { clusterData: { find: () => 1 } }],
     ['onEvent must be a function', { onEvent: 3 }],
     ['arenas must be an array of host arenas', { arenas: {} }],
     ['cpus is [0]; it must be an array of 2 integers from 0 to 1023, one for each worker',

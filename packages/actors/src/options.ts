@@ -1,7 +1,7 @@
 /** Options of createActorSystem. */
 import { BLOCK_SEGMENTS_MAX, SLOT_CHUNK } from '@ganglion/memory';
 import { ASK_TIMEOUT_MAX_MS } from './ask-table.js';
-import { ActorsError } from './errors.js';
+import { ActorsError, textOf } from './errors.js';
 import {
   INITIAL_REDUCTIONS,
   MAILBOX_CAPACITY,
@@ -114,6 +114,7 @@ export function resolveActorSystemOptions(
   }
   checkKinds(resolved);
   checkCpus(resolved);
+  checkClusterData(resolved);
   for (const name of ['heapMiB', 'slots'] as const) {
     if (resolved[name] >= least[name]) continue;
     throw new ActorsError(
@@ -152,6 +153,15 @@ function checkKinds({ onEvent, arenas }: ResolvedActorSystemOptions): void {
     throw new ActorsError('ACTORS_OPTION_INVALID', 'onEvent must be a function');
   if (!Array.isArray(arenas))
     throw new ActorsError('ACTORS_OPTION_INVALID', 'arenas must be an array of host arenas');
+}
+
+function checkClusterData({ clusterData }: ResolvedActorSystemOptions): void {
+  try {
+    structuredClone(clusterData);
+  } catch (cause) {
+    const text = `clusterData must be plain data, for the control thread: ${textOf(cause)}`;
+    throw new ActorsError('ACTORS_OPTION_INVALID', text, { cause });
+  }
 }
 
 const isCpu = (cpu: number): boolean => Number.isInteger(cpu) && cpu >= 0 && cpu < MAX_CPUS;

@@ -44,6 +44,17 @@ it.each(['tcp://0.0.0.0:1', 'tcp://[::]:1'])('%s needs a public address too', as
   await start('--secret-file', secret, '--public=tcp://a:1');
 });
 
+it.each([
+  ['listen', 'tcp://127.0.0.1:99999'], ['listen', 'tcp:127.0.0.1:1'],
+  ['public', 'tcp://127.0.0.1:99999'], ['public', 'tcp://127.0.0.1'],
+])('--%s %s is refused as no address', async (flag, address) => {
+  const { options } = parseNodeArguments(['node', '--id=a', `--${flag}`, address]);
+  await expect(transportOf(placeOf(options))).rejects.toMatchObject({
+    code: 'APP_OPTION_INVALID',
+    message: `${address} is not tcp://host:port with a port up to 65535`,
+  });
+});
+
 it('a secret that is short or not there is refused, and not shown', async () => {
   const secret = join(folder, 'secret');
   writeFileSync(secret, 'short');

@@ -32,6 +32,13 @@ function hostOf(address: string): string {
   return URL.canParse(address) ? new URL(address).hostname : '';
 }
 
+/** Or a mistyped port would pass for a host that others reach, or be told to them. */
+function requireAddress(address: string): void {
+  const scheme = schemeOf(address);
+  if (scheme === 'unix' || (hostOf(address) !== '' && /:\d+$/.test(address))) return;
+  throw invalid(`${address} is not ${scheme || 'scheme'}://host:port with a port up to 65535`);
+}
+
 /** Whether only this machine reaches an address. */
 function isLocal(address: string): boolean {
   if (address.startsWith('unix:')) return true;
@@ -51,6 +58,8 @@ async function secured(
   { secretFile, tls, ...limits }: TransportPartOptions,
   { listen, publicAddress, clock }: PartContext,
 ): Promise<SecuredTransportOptions> {
+  requireAddress(listen);
+  requireAddress(publicAddress);
   if (secretFile !== undefined && tls !== undefined) {
     throw invalid('a secret file and certificates were both given');
   }

@@ -136,6 +136,12 @@ describe('terminal', () => {
     expect(output.text).not.toContain('\u001B');
   });
 
+  it('keeps a label that fills its column apart from the text', () => {
+    const output = new Recorder(false);
+    new Terminal(output, virtualTime().clock).labelled('nodeRefused', 'what node x sent');
+    expect(output.text).toBe('nodeRefused what node x sent\n');
+  });
+
   it('tells what a supervisor did', () => {
     const output = new Recorder(false);
     const terminal = new Terminal(output, virtualTime().clock);

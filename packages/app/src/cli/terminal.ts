@@ -56,7 +56,7 @@ export class Terminal implements RunObserver {
 
   /** A line that begins with a label in a column of its own. */
   labelled(label: string, text: string, colour: Colour = 'bold'): void {
-    this.line(`${this.paint(colour, label.padEnd(LABEL_WIDTH))}${text}`);
+    this.line(`${this.paint(colour, `${label} `.padEnd(LABEL_WIDTH))}${text}`);
   }
 
   /** Removes the progress line. */

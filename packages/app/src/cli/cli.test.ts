@@ -196,6 +196,7 @@ describe('command', () => {
     [['tarin', 'x.js'], /^unknown command tarin; known are train, node$/],
     [['train'], /^train needs a training script/],
     [['train', 'a.js', 'b.js'], /^train takes one training script, there is also b.js$/],
+    [['node', '--id=a', '--expect=65'], /^--expect is "65", it must be an integer from 1 to 64$/],
     [['--workers', '2'], /^unknown command none; known are train, node$/],
   ])('refuses %j', async (args, message) => {
     const terminal = new Terminal(new Recorder(false), virtualTime().clock);

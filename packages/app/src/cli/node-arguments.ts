@@ -17,7 +17,8 @@ export interface NodeArguments {
 }
 
 const WORKERS_MAX = 1_024;
-const NODES_MAX = 1_024;
+/** As many as `joinCluster` lets found a cluster together. */
+const NODES_MAX = 64;
 const LISTEN = 'tcp://127.0.0.1:7420';
 const CLUSTER = 'ganglion';
 

@@ -48,44 +48,6 @@ inline V expOf(V x) {
   return mul(mul(kept, powerOfTwo(half)), powerOfTwo(sub(n, half)));
 }
 
-inline uint32_t bitsOf(float x) {
-  uint32_t bits;
-  __builtin_memcpy(&bits, &x, sizeof bits);
-  return bits;
-}
-
-inline float floatOf(uint32_t bits) {
-  float x;
-  __builtin_memcpy(&x, &bits, sizeof x);
-  return x;
-}
-
-// x = m 2^e with m in [sqrt 1/2, sqrt 2), s = (m - 1)/(m + 1), log m = 2s + 2/3 s^3 + ... to s^9,
-// written as d - s (d - t) with d = m - 1 exact.
-inline float logScalar(float x) {
-  constexpr uint32_t kSqrtHalfBits = 0x3f3504f3;
-  if (!(x > 0)) return x == 0 ? -__builtin_inff() : __builtin_nanf("");
-  if (x == __builtin_inff()) return x;
-  int32_t exponent = 0;
-  if (x < 0x1p-126f) {
-    x *= 0x1p24f;
-    exponent = -24;
-  }
-  const int32_t shift = static_cast<int32_t>(bitsOf(x) - kSqrtHalfBits) >> 23;
-  exponent += shift;
-  const float d = floatOf(bitsOf(x) - (static_cast<uint32_t>(shift) << 23)) - 1.0f;
-  const float s = d / (d + 2.0f);
-  const float z = s * s;
-  float t = static_cast<float>(2.0 / 9);
-  t = t * z + static_cast<float>(2.0 / 7);
-  t = t * z + static_cast<float>(2.0 / 5);
-  t = t * z + static_cast<float>(2.0 / 3);
-  t = t * z;
-  const float e = static_cast<float>(exponent);
-  const float low = e * kLn2Low - s * (d - t);
-  return e * kLn2High + (d + low);
-}
-
 // By Horner's rule.
 template <int kCount, typename V>
 inline V polynomial(const double (&coefficients)[kCount], V x) {
@@ -94,6 +56,75 @@ inline V polynomial(const double (&coefficients)[kCount], V x) {
     sum = add(mul(sum, x), spreadAs(x, static_cast<float>(coefficients[i])));
   }
   return sum;
+}
+
+// The compiler's own vectors, so that no level needs primitives for whole numbers.
+typedef uint32_t VectorBits __attribute__((vector_size(sizeof(Vector))));
+typedef int32_t VectorIntegers __attribute__((vector_size(sizeof(Vector))));
+typedef float VectorFloats __attribute__((vector_size(sizeof(Vector))));
+
+constexpr uint32_t kSqrtHalfBits = 0x3f3504f3;
+
+// A positive normal x is m 2^e with m in [sqrt 1/2, sqrt 2). Of any other x, m is in that range.
+inline Vector mantissaOf(Vector x) {
+  const VectorBits above = __builtin_bit_cast(VectorBits, x) - kSqrtHalfBits;
+  return __builtin_bit_cast(Vector, (above & 0x7fffffu) + kSqrtHalfBits);
+}
+
+inline Vector exponentOf(Vector x) {
+  const VectorBits above = __builtin_bit_cast(VectorBits, x) - kSqrtHalfBits;
+  const VectorIntegers e = __builtin_bit_cast(VectorIntegers, above) >> 23;
+  return __builtin_bit_cast(Vector, __builtin_convertvector(e, VectorFloats));
+}
+
+constexpr double kLogP[] = {2.0 / 3, 2.0 / 5, 2.0 / 7, 2.0 / 9};
+
+// log(m 2^e): s = (m - 1)/(m + 1), log m = 2s + 2/3 s^3 + ... to s^9, written as d - s (d - t) with
+// d = m - 1 exact.
+template <typename V>
+inline V logOfParts(V m, V e) {
+  const V d = sub(m, spreadAs(m, 1.0f));
+  const V s = div(d, add(d, spreadAs(m, 2.0f)));
+  const V z = mul(s, s);
+  const V t = mul(polynomial(kLogP, z), z);
+  const V low = sub(mul(e, spreadAs(m, kLn2Low)), mul(s, sub(d, t)));
+  return add(mul(e, spreadAs(m, kLn2High)), add(d, low));
+}
+
+constexpr float kLeastNormal = 0x1p-126f;
+constexpr float kInfinity = __builtin_inff();
+
+// Whether none needs logOfAny, which takes twice as long with AVX2.
+inline bool allUsual(Vector x) {
+  return allGreater(x, spread(kLeastNormal)) && allBelow(x, kInfinity);
+}
+
+// Of any numbers: subnormal ones are scaled by 2^24 first.
+inline Vector logOfAny(Vector x) {
+  const Vector least = spread(kLeastNormal);
+  const Vector scaled = mul(x, pickGreater(least, x, spread(0x1p24f), spread(1.0f)));
+  const Vector e = exponentOf(scaled);
+  const Vector y = logOfParts(mantissaOf(scaled), pickGreater(least, x, sub(e, spread(24.0f)), e));
+  const Vector positive = pickGreater(spread(kInfinity), x, y, x);
+  const Vector other =
+      pickGreater(least, magnitude(scaled), spread(-kInfinity), spread(__builtin_nanf("")));
+  return pickGreater(x, spread(0.0f), positive, other);
+}
+
+inline Vector logOf(Vector x) {
+  return allUsual(x) ? logOfParts(mantissaOf(x), exponentOf(x)) : logOfAny(x);
+}
+
+inline Quad logOf(Quad x) {
+  const bool usual = allUsual(x.a) && allUsual(x.b) && allUsual(x.c) && allUsual(x.d);
+  if (!usual) return mapQuad(x, logOfAny);
+  return logOfParts(mapQuad(x, mantissaOf), mapQuad(x, exponentOf));
+}
+
+inline float logScalar(float x) {
+  float lanes[kWidth];
+  store(lanes, logOf(spread(x)));
+  return lanes[0];
 }
 
 template <typename V>
@@ -150,5 +181,5 @@ void expArray(const float* a, float* out, int64_t count) {
 }
 
 void logArray(const float* a, float* out, int64_t count) {
-  for (int64_t i = 0; i < count; i++) out[i] = logScalar(a[i]);
+  mapQuadwise(a, out, count, [](auto x) { return logOf(x); });
 }

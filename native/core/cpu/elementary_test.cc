@@ -1,5 +1,6 @@
 // exp, log, tanh, erf, sin and cos: error against long double, special values, equal bits on every
 // level.
+#include <bit>
 #include <limits>
 
 #include "testing/check.h"
@@ -59,6 +60,40 @@ void logarithm() {
     CHECK(worst <= kUlpBound);
     if (first.empty()) first = y;
     CHECK(differing(first, y) == 0);
+  });
+}
+
+// Every 4099th pattern of bits, NaN too. The other backends have these bits of log.
+void logarithmBits() {
+  std::vector<float> x;
+  for (uint64_t bits = 0; bits >> 32 == 0; bits += 4099) {
+    x.push_back(std::bit_cast<float>(static_cast<uint32_t>(bits)));
+  }
+  forEachLevel([&](const Level& level) {
+    std::vector<float> y(x.size());
+    level.kernels->log(x.data(), y.data(), static_cast<int64_t>(x.size()));
+    CHECK(hashOf(y) == 0xa336be35565555a1u);
+  });
+}
+
+// log takes a shorter way where all neighbours are positive and normal: one that is not is seen in
+// every place of four vectors, of one, and of a part of one.
+void logarithmNeighbours() {
+  const float infinity = std::numeric_limits<float>::infinity();
+  const float nan = std::nanf("");
+  const float cases[][2] = {{0, -infinity}, {-0.0f, -infinity},   {-1, nan}, {-1e-42f, nan},
+                            {nan, nan},     {infinity, infinity}, {0x1p-149f, -103.278931f}};
+  constexpr size_t kCount = 64 + 16 + 3;
+  forEachLevel([&](const Level& level) {
+    for (const auto& [x, y] : cases) {
+      for (size_t place = 0; place < kCount; place++) {
+        std::vector<float> a(kCount, 2), found(kCount), expected(kCount, 0.693147182f);
+        a[place] = x;
+        expected[place] = y;
+        level.kernels->log(a.data(), found.data(), kCount);
+        CHECK(differing(found, expected) == 0);
+      }
+    }
   });
 }
 
@@ -165,6 +200,8 @@ void neighbours() {
 int main() {
   exponential();
   logarithm();
+  logarithmBits();
+  logarithmNeighbours();
   sigmoids();
   waves();
   specials();

@@ -5,7 +5,7 @@
 namespace ganglion::cpu {
 namespace {
 
-// An elementary function takes 2 to 9 ns with vectors of eight numbers, up to 33 ns without.
+// An elementary function takes 2 to 4 ns with vectors of eight numbers, up to 33 ns without.
 int64_t effortOf(ElementFunction function) {
   switch (function) {
     case ElementFunction::exp:

@@ -132,16 +132,19 @@ bool Decoder::value(int32_t id) {
     return refuse(message_, "value %d: rank %d, the limit is %d", id, value.rank, kMaxRank);
   }
   value.elements = 1;
+  // A size of 0 counts as 1 here: kernels multiply some of the sizes, whatever the others are.
+  uint64_t extent = 1;
   for (int32_t axis = 0; axis < kMaxRank; axis++) {
     const int32_t size = record[8 + axis];
     if (size < 0 || (axis >= value.rank && size != 1)) {
       return refuse(message_, "value %d: size %d of axis %d", id, size, axis);
     }
     value.sizes[axis] = static_cast<uint32_t>(size);
-    // Both factors are below 2^32, so the product is exact.
+    // Both factors are below 2^32, so the products are exact.
     value.elements *= value.sizes[axis];
-    if (value.elements > kMaxElements) {
-      return refuse(message_, "value %d: more than %llu elements", id,
+    if (size > 0) extent *= value.sizes[axis];
+    if (extent > kMaxElements) {
+      return refuse(message_, "value %d: more than %llu elements, a size of 0 counting as 1", id,
                     static_cast<unsigned long long>(kMaxElements));
     }
   }

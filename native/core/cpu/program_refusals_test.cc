@@ -97,7 +97,10 @@ void values() {
   refuses(oneValue({0}, 0, 0xfffffffcu),
           "value 0: bytes 4294967292 to 4294967292 of arena 0, which has 1024");
   refuses(oneValue({-1}, 0, 0), "value 0: size -1 of axis 0");
-  refuses(oneValue({65536, 65536}, 0, 0), "value 0: more than 1073741823 elements");
+  const char* tooMany = "value 0: more than 1073741823 elements, a size of 0 counting as 1";
+  refuses(oneValue({65536, 65536}, 0, 0), tooMany);
+  refuses(oneValue({65536, 65536, 0}, 0, 0), tooMany);
+  refuses(oneValue({0, 65536, 65536}, 0, 0), tooMany);
   refuses(oneValue({2}, 0, 0, 7), "value 0: dtype 7");
   std::vector<int32_t> words = oneValue({2}, 0, 0);
   words[kHeaderWords + 4] = 9;

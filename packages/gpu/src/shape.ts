@@ -10,7 +10,10 @@ import { GpuError } from './errors.js';
 /** Dimensions that one shape may have. */
 export const MAX_RANK = 8;
 
-/** Elements that one tensor may have; their byte offsets fit 32 bits. */
+/**
+ * Elements that one tensor may have; their byte offsets fit 32 bits. A size of 0 counts as 1 here,
+ * so that rows and strides of a tensor without elements have this bound too.
+ */
 export const MAX_ELEMENTS: number = 2 ** 30 - 1;
 
 /** Bytes of one element. */
@@ -71,10 +74,11 @@ export function checkShape(shape: Shape, what: string): void {
       `${what}: shape ${formatShape(shape)} has size ${size}, sizes are integers from 0`,
     );
   }
-  if (elementCount(shape) > MAX_ELEMENTS) {
+  if (shape.reduce((count, size) => count * Math.max(size, 1), 1) > MAX_ELEMENTS) {
+    const how = shape.includes(0) ? ', a size of 0 counting as 1' : '';
     throw new GpuError(
       'GPU_SHAPE_MISMATCH',
-      `${what}: shape ${formatShape(shape)} has more than ${MAX_ELEMENTS} elements`,
+      `${what}: shape ${formatShape(shape)} has more than ${MAX_ELEMENTS} elements${how}`,
     );
   }
 }

@@ -167,6 +167,11 @@ const SHAPES: readonly RefusedProgram[] = [
   misshapen('hyper-parameters of another length', /operation 1 \(adamw\): hyper is \(4\)/, second(
     ADAMW, f32('input', 3), f32('input', 4), f32('output', 3), f32('output', 3), f32('output', 3),
   )),
+  ...[[65536, 65536, 0], [0, 65536, 65536], [2 ** 32, 0]].map((shape) => misshapen(
+    `too large sizes beside a 0, (${shape.join(', ')})`,
+    /value 0: .* more than 1073741823 elements, a size of 0 counting as 1/,
+    second(reluOp(0, 1), f32('input', ...shape), f32('output', ...shape)),
+  )),
   misshapen('a negative size', /value 0: .*-2/, second(
     reluOp(0, 1), f32('input', -2), f32('output', -2),
   )),

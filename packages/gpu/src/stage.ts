@@ -4,6 +4,7 @@ import { GpuError } from './errors.js';
 import { element, expression } from './expression.js';
 import { fuseMaps } from './fuse-maps.js';
 import { sumShards } from './gradients.js';
+import { COPY } from './named-expressions.js';
 import type { Precision } from './precision.js';
 import { autocast } from './precision.js';
 import type { TreeNode } from './reduction-tree.js';
@@ -84,7 +85,8 @@ export function linkStage(options: StageOptions): Stage {
   const x = inputOf(tape, segments, rows);
   const draws = isDrawing(segments) ? tape.input([rows, 2], 'i32') : undefined;
   const drawn = draws === undefined ? undefined : { draws, seed };
-  const { output: logits, parameters } = replaySegments(tape, segments, x, numbers, drawn);
+  const { output, parameters } = replaySegments(tape, segments, x, numbers, drawn);
+  const logits = logitsOf(tape, x, output);
   const labels = tape.input(logits.shape.slice(0, -1), 'i32');
   const batchLabels = loss.ignored && tape.input([loss.ignored.labels], 'i32');
   const losses = recordLoss(tape, logits, labels, loss, batchLabels);
@@ -145,7 +147,8 @@ export function linkForward(options: {
   const tape = createTape();
   const x = inputOf(tape, options.segments, options.rows);
   const { segments, parameterNumbers: numbers } = options;
-  const { output: logits, parameters } = replaySegments(tape, segments, x, numbers);
+  const { output, parameters } = replaySegments(tape, segments, x, numbers);
+  const logits = logitsOf(tape, x, output);
   tape.output(logits);
   const argmax = tape.output(tape.argmax(logits));
   return {
@@ -155,6 +158,11 @@ export function linkForward(options: {
     logits: logits.id,
     argmax: argmax.id,
   };
+}
+
+/** Segments that are dropouts and drop nothing give their input, which cannot be an output. */
+function logitsOf(tape: Tape, x: Tensor, output: Tensor): Tensor {
+  return output.id === x.id ? tape.map(COPY, [x])[0] as Tensor : output; // one result
 }
 
 /** Whether the segments draw random numbers in training. */

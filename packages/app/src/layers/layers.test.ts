@@ -1,4 +1,4 @@
-import { cpu, linkForward } from '@ganglion/gpu';
+import { cpu, expression, linkForward } from '@ganglion/gpu';
 import { createAllocator, createHostArena } from '@ganglion/memory';
 import { describe, expect, it } from 'vitest';
 
@@ -141,6 +141,18 @@ describe('layers', () => {
   it('dropout has a rate from 0, below 1', () => {
     expect(() => dropout(1)).toThrow('rate of dropout is 1, it must be a number from 0, below 1');
     expect(recordNetwork(overNumbers(linear(6, 3), dropout(0))).names[1]).toBe('dropout-1');
+  });
+
+  it.each([0, 0.5])('a model that is only dropout(%d) predicts its samples', async (rate) => {
+    const copy: Layer = {
+      ...relu(), build: (builder, x) => builder.map(expression((same) => same), [x])[0] ?? x,
+    };
+    const data = clusters({ features: 3, classes: 3, count: 320, heldOut: 100, spread: 0.5 });
+    const run = (...layers: readonly Layer[]) =>
+      referenceRun({ definition: { ...overNumbers(...layers), data }, kernels: 2, steps: 2 });
+    const [alone, copied] = await Promise.all([run(dropout(rate)), run(dropout(rate), copy)]);
+    expect(alone.losses).toHaveLength(2);
+    expect([alone.losses, alone.accuracy]).toEqual([copied.losses, copied.accuracy]);
   });
 
   it.each([[causalAttention, true], [selfAttention, false]])(

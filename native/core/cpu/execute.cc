@@ -83,12 +83,24 @@ int64_t besideFloats(const DecodedProgram& program) {
   return most;
 }
 
+// Kernels would still visit each of up to 2^30 rows without an element.
+bool writesNothing(const DecodedProgram& program, const Op& op) {
+  const Form& form = *formOf(static_cast<int32_t>(op.kind));
+  const bool isMap = op.kind == OpKind::map;
+  const int32_t end = isMap ? op.inputs + op.outs : form.operandCount;
+  for (int32_t i = isMap ? op.inputs : end - form.outputCount; i < end; i++) {
+    if (operand(program, op, i).elements > 0) return false;
+  }
+  return true;
+}
+
 Outcome runOps(Engine& engine, Message* message) {
   for (size_t i = 0; i < engine.program.ops.size(); i++) {
     const Op& op = engine.program.ops[i];
     if (readsComputedLabels(engine.program, op) && !checkLabels(engine.program, i, message)) {
       return Outcome::badLabel;
     }
+    if (writesNothing(engine.program, op)) continue;
     engine.lanes.borrow();
     const int lanes = engine.lanes.count();
     engine.rowShares.reset(lanes);

@@ -113,9 +113,28 @@ void outOfMemory() {
   CHECK(Workspace::liveBytes() > 0 && Workspace::liveBytes() < 4u << 20);
 }
 
+// Rows without elements reach no kernel, which would take 50 ns for each.
+void emptyRows() {
+  static int calls = 0;
+  KernelTable counting = kScalarKernels;
+  counting.softmax = [](const SoftmaxRowsTask&) { calls++; };
+  const Level level{"counting", &counting};
+  for (const int32_t columns : {0, 1}) {
+    ProgramWords p;
+    p.value({4, columns}, 0, 0);
+    p.value({4, columns}, 0, 64);
+    p.op(OpKind::softmax, {0, 1, 0});
+    ProgramFixture f;
+    f.engine.level = &level;
+    CHECK(f.runWords(p.words()) == Outcome::done);
+    CHECK(calls == columns);
+  }
+}
+
 }  // namespace
 
 int main() {
+  emptyRows();
   wholeProgram();
   labels();
   outOfMemory();

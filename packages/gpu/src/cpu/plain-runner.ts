@@ -5,6 +5,7 @@ import { GpuError } from '../errors.js';
 import { LANES } from '../lanes.js';
 import { elementCount, lastTwo, rowsOf, stridedIndex } from '../shape.js';
 import { rowStride, valueStrides } from '../strided-value.js';
+import { isIdle } from './idle-op.js';
 import { attentionSize } from './plain-attention.js';
 import { bf16Product, pack, unpacked, widened } from './plain-bf16.js';
 import type { Held } from './plain-cast.js';
@@ -53,7 +54,8 @@ export function createPlainRunner(program: Program, kernels: PlainKernels): CpuR
     u16: program.values.map(() => new Uint16Array(0)),
     u8: program.values.map(() => new Uint8Array(0)),
   };
-  const steps = program.ops.map((op, index) => new StepBuilder(program, kernels, index).step(op));
+  const steps = program.ops.flatMap((op, index) =>
+    (isIdle(program, op) ? [] : [new StepBuilder(program, kernels, index).step(op)]));
   return {
     place(id: ValueId, memory: Memory, first: number): void {
       const { dtype } = program.values[id] ?? {};

@@ -1,6 +1,5 @@
 /** Whole clusters whose nodes are broken on purpose, and the faults that sound ones meet. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import * as configuration from '../raft/configuration.js';
 import { RaftLog } from '../raft/raft-log.js';
 import { RaftNode } from '../raft/raft-node.js';
 import type { ProgramMaker } from './cluster-program.js';
@@ -14,7 +13,14 @@ const TRIES = 200;
 afterEach(() => void vi.restoreAllMocks());
 
 function winWithoutVotes(): void {
-  vi.spyOn(configuration, 'outcomeOf').mockReturnValue('won');
+  const { tick } = RaftNode.prototype;
+  vi.spyOn(RaftNode.prototype, 'tick').mockImplementation(function (this: RaftNode) {
+    tick.call(this);
+    for (const pre of [true, false]) for (const from of this.log.latest.configuration.voters) {
+      const term = this.status.term + (pre ? 1 : 0);
+      this.step({ kind: 'voteReply', from, to: this.id, term, pre, granted: true });
+    }
+  });
 }
 
 function emptyCommands(): void {

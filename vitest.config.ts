@@ -14,9 +14,8 @@ const project = ({ exclude = [], ...options }: Options): TestProjectInlineConfig
     // Or each use of `assert` goes through a proxy.
     deps: { interopDefault: false },
     maxWorkers: 2,
-    // Limits for what hangs, not for a busy machine.
+    // A limit for what hangs, not for a busy machine.
     testTimeout: 60_000,
-    hookTimeout: 60_000,
     // What is polled for may need a new thread or process.
     expect: { poll: { timeout: 10_000 } },
     ...options,
@@ -86,7 +85,11 @@ export default defineConfig({
           'examples/custom-backend/src/*.conformance.test.ts',
         ],
       }),
-      project({ name: 'processes', include: ['{tools,examples}/**/*.e2e.test.{ts,mjs}'] }),
+      project({
+        name: 'processes',
+        include: ['{tools,examples}/**/*.e2e.test.{ts,mjs}'],
+        hookTimeout: 60_000,
+      }),
     ],
   },
 });

@@ -90,3 +90,23 @@ it('CLUSTER-C6: what a node holds stays its own while it leaves', async () => {
   await machines.pass(b.leave());
   expect(await machines.pass(wasHeld)).toBe(false);
 });
+
+it('CLUSTER-C6: a node that gives up its place for one lease keeps another', async () => {
+  const { machines, nodes: [a, b] } = await started(['a', 'b', 'c']);
+  await machines.pass(a.consensus.lease('door'));
+  const held = await machines.pass(b.consensus.lease('desk'));
+  const waited = b.consensus.lease('door').catch(() => undefined);
+  const wasHeld = a.consensus.lease('desk').then(() => held.isHeld());
+  await machines.pass(Promise.all([b.leave(), waited]));
+  expect(await machines.pass(wasHeld)).toBe(false);
+});
+
+it('FAREWELL-2: a node that has left gets no lease by asking again', async () => {
+  const { machines, nodes: [a, b] } = await started(['a', 'b', 'c']);
+  await machines.pass(a.consensus.lease('door'));
+  const again = b.consensus.lease('door').catch(() => b.consensus.lease('desk'))
+    .catch((error: unknown) => error);
+  await machines.pass(b.leave());
+  expect(await again).toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
+  await machines.pass(a.consensus.lease('desk'), 1_000);
+});

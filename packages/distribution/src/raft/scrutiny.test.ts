@@ -1,6 +1,7 @@
 import { memoryStorage, memoryTransport } from '@ganglion/runtime';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { afterEach, describe, expect, it } from 'vitest';
+import { bytes, encode } from '../binary.js';
 import { RaftMembers } from '../fixtures/raft-members.js';
 import { encodeGroup } from './forms.js';
 import type { GroupMessage } from './group-message.js';
@@ -34,11 +35,15 @@ const append = (previousIndex: number, previousTerm: number, ...entries: object[
 const fetched = (...entries: object[]) => ({ kind: 'fetched', entries, committed: 3 });
 const heartbeat = (committed: number) => ({ kind: 'heartbeat', committed, round: 0 });
 const NOISE = Uint8Array.of(99);
+const state = { sessions: [], leases: [], epoch: 0 };
+/** Retains one command of none. */
+const OVERFULL =
+  encodeGroup({ state, length: 0, retained: [{ count: 1, bytes: encode(bytes, NOISE) }] });
 const snapshot = {
   index: 9,
   term: 2,
   configuration: { voters: ['a', 'b'], outgoing: [], learners: [] },
-  data: encodeGroup({ state: { sessions: [], leases: [], epoch: 0 }, length: 0, retained: [] }),
+  data: encodeGroup({ state, length: 0, retained: [] }),
 };
 
 describe('SCRUTINY-1: a follower with two committed entries', () => {
@@ -58,6 +63,7 @@ describe('SCRUTINY-1: a follower with two committed entries', () => {
     ['a fetched entry of an earlier term', fetched(empty(3, 1))],
     ['a fetched entry unlike the committed', fetched(empty(1, 1))],
     ['a snapshot of noise', { kind: 'snapshot', snapshot: { ...snapshot, data: NOISE } }],
+    ['an overfull snapshot', { kind: 'snapshot', snapshot: { ...snapshot, data: OVERFULL } }],
     ['a snapshot of a term to come', { kind: 'snapshot', snapshot: { ...snapshot, term: 3 } }],
     ['a fetched snapshot of noise', { ...fetched(), snapshot: { ...snapshot, data: NOISE } }],
     ['a snapshot with entries', { ...fetched(empty(10, 1)), snapshot }],

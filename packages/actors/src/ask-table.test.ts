@@ -139,12 +139,6 @@ describe('AskTable', () => {
     enter(table, 100);
   });
 
-  test.each([0, -1, Number.NaN, Infinity])('ACTORS_OPTION_INVALID: timeoutMs %d', (timeoutMs) => {
-    const { table } = tableOf();
-    expect(() => enter(table, timeoutMs)).toThrow(`timeoutMs is ${timeoutMs}`);
-    expect(table.pending).toBe(0);
-  });
-
   test('failAll settles everything and refuses more', () => {
     const { time, table } = tableOf();
     const { outcome } = enter(table, 100);

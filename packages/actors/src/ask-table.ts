@@ -63,9 +63,6 @@ export interface AskTableOptions {
   readonly lastTicket?: number;
 }
 
-/** Limits of an ask's time-out. */
-export const ASK_TIMEOUT_MAX_MS: number = 24 * 3_600_000;
-
 /** The pending asks of a thread. */
 export class AskTable<Q> {
   private readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -102,7 +99,7 @@ export class AskTable<Q> {
 
   /**
    * Enters an ask of an actor, named by the low word of its id, and returns its ticket (ASK-7).
-   * @throws ActorsError ACTORS_ASK_LIMIT, ACTORS_OPTION_INVALID for a wrong time-out
+   * @throws ActorsError ACTORS_ASK_LIMIT
    */
   enter(
     low: number,
@@ -111,8 +108,7 @@ export class AskTable<Q> {
     resolve: (result: unknown) => void,
     reject: (error: ActorsError) => void,
   ): number {
-    const isValid = timeoutMs > 0 && timeoutMs <= ASK_TIMEOUT_MAX_MS;
-    if (this.stopped !== undefined || !isValid) throw this.stopped?.() ?? invalid(timeoutMs);
+    if (this.stopped !== undefined) throw this.stopped();
     this.number = (this.number + 1) | 0;
     if (this.waiting > 0) this.makeRoom();
     const ticket = this.number;
@@ -278,11 +274,4 @@ function unlink<Q>(placed: Placed<Q>): void {
 
 function newPlaces<Q>(count: number): (Placed<Q> | undefined)[] {
   return Array.from({ length: count }, () => undefined);
-}
-
-function invalid(timeoutMs: number): ActorsError {
-  return new ActorsError(
-    'ACTORS_OPTION_INVALID',
-    `timeoutMs is ${timeoutMs}; it must be above 0 and at most ${ASK_TIMEOUT_MAX_MS}`,
-  );
 }

@@ -1,10 +1,10 @@
 /** How an ask begins: its place in the table, the slot of its reply (REPLY-1), its request. */
 import { indexOfId } from './actor-id.js';
-import type { AskOptions } from './contract/messages.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import { CONTROL_THREAD } from './phases.js';
 import type { CompiledMessage } from './program.js';
 import type { ActorThread } from './thread.js';
+import { timeoutOf } from './timeouts.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
 const SLOT_WORDS = MessageSlot.size / 4;
@@ -35,7 +35,8 @@ export function createAsking(thread: ActorThread): Asking {
   const { words, doubles, mail, asks, askTimeoutMs, clock } = thread;
   const { blocks, slotBase, posts: { takeSlot } } = mail;
   // What a module imports or exports is no constant to V8.
-  const [control, indexOf, deadlineOf] = [CONTROL_THREAD, indexOfId, deadlineAt];
+  const [control, indexOf, deadlineOf, timeoutIn] =
+    [CONTROL_THREAD, indexOfId, deadlineAt, timeoutOf];
   const lastTicket = mail.threadBlock + ThreadBlock.word.lastTicket;
   return (low, high, message, payload, options) => {
     // With the rest inside the executor, an ask took a twentieth longer.
@@ -48,7 +49,7 @@ export function createAsking(thread: ActorThread): Asking {
     let ticket: number | undefined;
     let replySlot = 0;
     try {
-      const timeoutMs = (options as AskOptions | undefined)?.timeoutMs ?? askTimeoutMs;
+      const timeoutMs = timeoutIn('ask', options, askTimeoutMs);
       ticket = asks.enter(low, message, timeoutMs, resolve, reject);
       words[lastTicket] = ticket;
       replySlot = takeSlot() || mail.reserve(low);

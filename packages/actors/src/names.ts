@@ -17,6 +17,7 @@ import type { NameKey } from './names-key.js';
 import { NameTable } from './names-table.js';
 import { ActorRefObject } from './ref-object.js';
 import type { RefHome } from './ref-object.js';
+import { timeoutOf } from './timeouts.js';
 
 /** What the names need of their thread. */
 export interface NamesHome extends RefHome {
@@ -97,10 +98,10 @@ export class Names implements NameRegistry {
   async whenRegistered<B extends AnyBehaviour>(
     name: string,
     behaviour: B,
-    options: WhenRegisteredOptions = {},
+    options?: WhenRegisteredOptions,
   ): Promise<ActorRef<B>> {
     const key = nameKey(name);
-    const timeoutMs = options.timeoutMs ?? this.#home.askTimeoutMs;
+    const timeoutMs = timeoutOf('whenRegistered', options, this.#home.askTimeoutMs);
     let wait: Wait | undefined;
     const waited = new Promise<unknown>((resolve, reject) => {
       wait = { key, behaviour, ticket: this.#asks.enter(0, name, timeoutMs, resolve, reject) };

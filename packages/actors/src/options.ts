@@ -1,6 +1,5 @@
 /** Options of createActorSystem. */
 import { BLOCK_SEGMENTS_MAX, SLOT_CHUNK } from '@ganglion/memory';
-import { ASK_TIMEOUT_MAX_MS } from './ask-table.js';
 import { ActorsError, textOf } from './errors.js';
 import {
   INITIAL_REDUCTIONS,
@@ -23,6 +22,7 @@ import type {
   SystemEvent,
 } from './contract/system.js';
 import type { Scheduling } from './protocol.js';
+import { TIMEOUT_MAX_MS } from './timeouts.js';
 
 /** Those of a worker. */
 export const schedulingDefaults: Scheduling =
@@ -71,7 +71,7 @@ const RANGES: Readonly<Record<string, readonly [min: number, max: number]>> = {
   heapMiB: [8, Math.min(2_048, BLOCK_SEGMENTS_MAX)],
   reductions: [1, 2 ** 30],
   stealThreshold: [2, MAX_ACTORS],
-  askTimeoutMs: [1, ASK_TIMEOUT_MAX_MS],
+  askTimeoutMs: [1, TIMEOUT_MAX_MS],
   turnReportMs: [1, TURN_MAX_MS],
   turnLimitMs: [1, TURN_MAX_MS],
   stackMiB: [1, 1_024],

@@ -16,7 +16,6 @@
  */
 import type { Timer } from '@ganglion/runtime/contract';
 import { indexOfId } from './actor-id.js';
-import { ASK_TIMEOUT_MAX_MS } from './ask-table.js';
 import { fieldOf, THREAD_OWNER } from './buffers.js';
 import type { OwnedBuffer } from './contract/buffers.js';
 import type { TellWaitOptions } from './contract/messages.js';
@@ -28,6 +27,7 @@ import { CONTROL_THREAD, HOLDS_REFS } from './phases.js';
 import type { CompiledMessage } from './program.js';
 import { Stretch } from './stretch.js';
 import type { ActorThread } from './thread.js';
+import { timeoutOf } from './timeouts.js';
 import { encodeFor, writeEncoded } from './value-message.js';
 
 /** Defaults of `ref.tellWait`. */
@@ -165,7 +165,7 @@ export class WaitingTells {
   #tell(to: Receiver, message: CompiledMessage, payload: unknown, options: unknown): Promise<void> {
     try {
       if (this.#stopped !== undefined) throw this.#stopped();
-      const { timeoutMs } = resolveTellWaitOptions(options as TellWaitOptions | undefined);
+      const timeoutMs = timeoutOf('tellWait', options, tellWaitDefaults.timeoutMs);
       const isFirst = this.#lines.size === 0 || !this.#lines.has(keyOf(to));
       if (isFirst && this.#mayFit(to) && hasRoom(() => message.tell(to.low, to.high, payload)))
         return this.#stretch.go();
@@ -330,18 +330,4 @@ function isNoRoom(error: ActorsError): boolean {
   const { code } = error;
   if (code === 'ACTORS_HEAP_EXHAUSTED') return !isOverLimit(error);
   return code === 'ACTORS_MAILBOX_FULL' || code === 'ACTORS_SLOTS_EXHAUSTED';
-}
-
-/** @throws ActorsError ACTORS_OPTION_INVALID */
-function resolveTellWaitOptions(options?: TellWaitOptions): Required<TellWaitOptions> {
-  if (options === undefined) return tellWaitDefaults;
-  const unknown = Object.keys(options).find((name) => !Object.hasOwn(tellWaitDefaults, name));
-  if (unknown !== undefined)
-    throw new ActorsError('ACTORS_OPTION_INVALID', `tellWait has no option ${unknown}`);
-  const { timeoutMs = tellWaitDefaults.timeoutMs } = options;
-  if (timeoutMs > 0 && timeoutMs <= ASK_TIMEOUT_MAX_MS) return { timeoutMs };
-  throw new ActorsError(
-    'ACTORS_OPTION_INVALID',
-    `timeoutMs is ${timeoutMs}; it must be above 0 and at most ${ASK_TIMEOUT_MAX_MS}`,
-  );
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { actor } from './behaviour.js';
 import { DROPPED_MAX } from './drop-counts.js';
 import { inspectActor } from './inspect.js';
-import { reply, u32, value } from './kinds.js';
+import { ref as refTo, reply, u32, value } from './kinds.js';
 import { Signal } from './phases.js';
 import { steppedSystem } from './testing/index.js';
 import type { ActorRef } from './contract/ref.js';
@@ -24,9 +24,15 @@ const Lossy = actor(import.meta.url, 'Lossy', {
   },
 });
 
+const Ticker = actor(import.meta.url, 'Ticker', {
+  state: {},
+  messages: { start: { to: refTo<typeof Lossy>() } },
+  receive: { start: (self, { to }) => void self.every(20, to).add({ n: 1 }) },
+});
+
 function systemOf(sizes: { readonly maxActors?: number } = {}): SteppedSystem {
   seen.length = 0;
-  return steppedSystem({ behaviours: [Lossy], mailboxCapacity: 4, ...sizes });
+  return steppedSystem({ behaviours: [Lossy, Ticker], mailboxCapacity: 4, ...sizes });
 }
 
 const idOf = (ref: ActorRef): { readonly low: number; readonly high: number } =>
@@ -99,4 +105,14 @@ test('ACTORS_DEFINITION_INVALID: a mailbox is one of two', () => {
   expect(() => actor('file:///a.js', 'A', { ...parts, receive, mailbox: 'drop' as never })).toThrow(
     "behaviour A: mailbox is drop; it must be 'refuse' or 'dropNewest'",
   );
+});
+
+test('DROPS-1: what a timer sends to the full mailbox is counted too, and no event', async () => {
+  const system = systemOf();
+  const lossy = system.spawn(0, Lossy);
+  system.spawn(0, Ticker).tell.start({ to: lossy });
+  await system.settle();
+  await system.time.run(210);
+  await system.settle();
+  expect([seen.length, droppedOf(system, lossy), system.events]).toEqual([4, 6, []]);
 });

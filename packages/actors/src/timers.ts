@@ -31,6 +31,7 @@ import { TimerRecords } from './timer-records.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
 const OWNER = ActorBlock.word.owner;
+const BEHAVIOUR = ActorBlock.plain.behaviour;
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const TO_LOW = MessageSlot.plain.toLow;
 const RECORD_OF_SLOT = MessageSlot.plain.askTicket;
@@ -224,17 +225,19 @@ export class ActorTimers {
   /** Sends an ordinary message to another actor; a timer that has no more to send is dropped. */
   private send(record: number, isInterval: boolean): void {
     const words = this.words;
-    const { mail } = this.thread;
+    const { dropped, mail, programs } = this.thread;
     const at = this.records.at(record);
+    const [low, high] = [words[at + plain.targetLow], words[at + plain.targetHigh]];
     let hasEnded = false;
     mail.stamp.setFrom(words[at + plain.actorLow], words[at + plain.actorHigh]);
     try {
-      const to = [words[at + plain.targetLow], words[at + plain.targetHigh]] as const;
-      sendCopy(this.thread, words[at + plain.slot], ...to);
+      sendCopy(this.thread, words[at + plain.slot], low, high);
     } catch (error) {
       if (!(error instanceof ActorsError)) throw error;
       hasEnded = error.code === 'ACTORS_EXITED';
-      this.tellRefused(textOf(error));
+      const target = programs[words[this.thread.blockOf(low) + BEHAVIOUR]];
+      if (error.code === 'ACTORS_MAILBOX_FULL' && target?.drops === true) dropped.count(low, high);
+      else this.tellRefused(textOf(error));
     } finally {
       mail.stamp.setFrom(0, 0);
     }

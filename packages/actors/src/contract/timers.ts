@@ -21,7 +21,7 @@ export type Later<P> = {
  *
  * A message to the actor itself always has room: its slot is kept from when the timer is made, and
  * the mailbox takes it whatever waits. To another actor an ordinary message is sent when it is due;
- * what is refused then is told as the event `timersRefused`.
+ * what is refused then is told as the event `timersRefused`; what `dropNewest` drops is counted.
  */
 export interface TimerMaker {
   /**

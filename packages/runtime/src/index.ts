@@ -4,8 +4,7 @@ export { nodeCpuYield } from './cpu-yield.js';
 export { msgpackCodec } from './codec/msgpack.js';
 export { codecDefaults, resolveCodecOptions } from './codec/options.js';
 export type { CodecOptions } from './codec/options.js';
-export { RuntimeError, textOf } from './errors.js';
-export type { RuntimeErrorCode } from './errors.js';
+export { RuntimeError, textOf, type RuntimeErrorCode } from './errors.js';
 export { struct } from './layout.js';
 export type { Field, FieldKind, Struct } from './layout.js';
 export { nodeRuntime } from './node-runtime.js';
@@ -21,6 +20,7 @@ export type { StorageLimits } from './storage/options.js';
 export { nodeThreads, ownThread, threadDefaults } from './threads.js';
 export { nodeTimers, resolveTimersOptions, timersDefaults } from './timers.js';
 export type { TimersOptions } from './timers.js';
+export { parseHostPort, withoutLogin } from './transport/addresses.js';
 export { memoryNetwork, memoryTransport } from './transport/memory.js';
 export type { MemoryNetwork, MemoryTransportOptions } from './transport/memory.js';
 export {

@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
+import { withoutLogin } from '@ganglion/runtime';
+
 import { textOf } from '../errors.js';
 import type { NodeOptions } from '../node/options.js';
 import { Flags, usage } from './flags.js';
@@ -21,6 +23,7 @@ const WORKERS_MAX = 1_024;
 const NODES_MAX = 64;
 const LISTEN = 'tcp://127.0.0.1:7420';
 const CLUSTER = 'ganglion';
+const ADDRESSES = ['listen', 'public', 'join', 'dns', 'etcd'] as const;
 
 /** Lines of help on the options, aligned. */
 export const NODE_HELP: string = `\
@@ -80,6 +83,13 @@ function linesOf(file: string): readonly string[] {
   });
 }
 
+/** Before a list is taken apart: a password may have a comma. */
+function requireNoLogin(name: string, addresses = ''): void {
+  const shown = withoutLogin(addresses);
+  if (shown === addresses) return;
+  throw usage(`--${name} is ${shown}, and an address takes no user or password`);
+}
+
 /** @throws AppError APP_USAGE naming the option, its value and the limit */
 export function parseNodeArguments(args: readonly string[]): NodeArguments {
   const line = new Flags(OPTIONS, args);
@@ -89,6 +99,7 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
     line.text(name) ?? file.text(name);
   const integer = (name: keyof typeof OPTIONS, max: number): number | undefined =>
     line.integer(name, max) ?? file.integer(name, max);
+  for (const name of ADDRESSES) requireNoLogin(name, text(name));
   const isFounder = line.has('found') || file.has('found');
   const expect = integer('expect', NODES_MAX);
   if (isFounder && expect !== undefined) throw usage('--found and --expect were both given');

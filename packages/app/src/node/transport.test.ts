@@ -50,9 +50,24 @@ it.each([
 ])('--%s %s is refused as no address', async (flag, address) => {
   const { options } = parseNodeArguments(['node', '--id=a', `--${flag}`, address]);
   await expect(transportOf(placeOf(options))).rejects.toMatchObject({
-    code: 'APP_OPTION_INVALID',
+    code: 'RUNTIME_TRANSPORT_ADDRESS',
     message: `${address} is not tcp://host:port with a port up to 65535`,
   });
+});
+
+it.each(['listen', 'public', 'join', 'dns', 'etcd'])('a password in --%s is not shown', (flag) => {
+  expect(() => parseNodeArguments(['node', '--id=a', `--${flag}=tcp://ada:hun,ter2@a:1`]))
+    .toThrow(new RegExp(`^--${flag} is tcp://…@a:1, and an address takes no user or password$`));
+});
+
+it.each([
+  { listen: 'tcp://ada:hunter2@127.0.0.1:1' },
+  { listen: 'udp://ada:hunter2@127.0.0.1:1' },
+  { publicAddress: 'ws://ada:hunter2@127.0.0.1:1' },
+  { publicAddress: 'unix://ada:hunter2@127.0.0.1:1' },
+])('nor is that of %j', async (given) => {
+  const start = async () => transportOf(placeOf({ ...node('tcp://127.0.0.1:1'), ...given }));
+  await expect(start()).rejects.toThrow('://…@127.0.0.1:1');
 });
 
 it('a secret that is short or not there is refused, and not shown', async () => {

@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net';
 
 import {
-  mutualTls, sharedSecret, tcpTransport, unixTransport, wsTransport,
+  mutualTls, parseHostPort, sharedSecret, tcpTransport, unixTransport, withoutLogin, wsTransport,
 } from '@ganglion/runtime';
 import type { SecuredTransportOptions, Security, SocketTransportOptions } from '@ganglion/runtime';
 import type { Clock } from '@ganglion/runtime/contract';
@@ -32,13 +32,6 @@ function hostOf(address: string): string {
   return URL.canParse(address) ? new URL(address).hostname : '';
 }
 
-/** Or a mistyped port would pass for a host that others reach, or be told to them. */
-function requireAddress(address: string): void {
-  const scheme = schemeOf(address);
-  if (scheme === 'unix' || (hostOf(address) !== '' && /:\d+$/.test(address))) return;
-  throw invalid(`${address} is not ${scheme || 'scheme'}://host:port with a port up to 65535`);
-}
-
 /** Whether only this machine reaches an address. */
 function isLocal(address: string): boolean {
   if (address.startsWith('unix:')) return true;
@@ -58,8 +51,9 @@ async function secured(
   { secretFile, tls, ...limits }: TransportPartOptions,
   { listen, publicAddress, clock }: PartContext,
 ): Promise<SecuredTransportOptions> {
-  requireAddress(listen);
-  requireAddress(publicAddress);
+  // Or a mistyped port would pass for a host that others reach, or be told to them.
+  for (const address of [listen, publicAddress])
+    if (schemeOf(address) !== 'unix') parseHostPort(address, schemeOf(address) || 'scheme');
   if (secretFile !== undefined && tls !== undefined) {
     throw invalid('a secret file and certificates were both given');
   }
@@ -71,7 +65,7 @@ async function secured(
       `other machines reach ${listen}, so the node needs a secret file or certificates`);
   }
   if (schemeOf(publicAddress) !== schemeOf(listen) || ALL_ADDRESSES.has(hostOf(publicAddress))) {
-    throw invalid(`other nodes cannot reach this one at ${publicAddress}: ` +
+    throw invalid(`other nodes cannot reach this one at ${withoutLogin(publicAddress)}: ` +
       `it needs a public address with ${schemeOf(listen)}: and one host`);
   }
   return { ...limits, ...(security && { security }) };
@@ -102,5 +96,5 @@ export function transportFor(listen: string, options: TransportPartOptions): Nod
   const part = BY_SCHEME.get(schemeOf(listen));
   if (part !== undefined) return part(options);
   const known = [...BY_SCHEME.keys()].map((scheme) => `${scheme}:`).join(', ');
-  throw invalid(`listen is ${listen}, it must begin with one of ${known}`);
+  throw invalid(`listen is ${withoutLogin(listen)}, it must begin with one of ${known}`);
 }

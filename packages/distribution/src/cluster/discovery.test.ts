@@ -15,6 +15,12 @@ describe('discovery', () => {
     expect(() => dns('nodes.internal', 0)).toThrow('port is 0, must be an integer 1 to 65535');
   });
 
+  it('shows no password', () => {
+    expect(seeds(['tcp://ada:hunter2@a:1', 'tcp://b:2']).name)
+      .toBe('the seeds tcp://…@a:1, tcp://b:2');
+    expect(() => dns('ada:hunter2@a', 1)).toThrow(/^host is …@a, must be a name alone$/);
+  });
+
   it('by a file gives one address a line', async () => {
     const file = seedFile('nodes', async () => '# ours\ntcp://a:1 # the first\n\n  tcp://b:2\r\n');
     expect(await file.find()).toEqual(['tcp://a:1', 'tcp://b:2']);

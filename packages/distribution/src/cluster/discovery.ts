@@ -1,6 +1,8 @@
 /** Where a node looks for others while it knows nobody. */
 import { lookup } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
+import { withoutLogin } from '@ganglion/runtime';
+import { DistributionError } from '../errors.js';
 import { requireInteger, requireText } from '../options.js';
 
 /** Asked for addresses again and again until another node is known. */
@@ -19,7 +21,7 @@ const NO_SEEDS = 'nobody: give this node seeds, or have it found the cluster';
 /** A fixed list. */
 export function seeds(addresses: readonly string[]): Discovery {
   const list = Object.freeze([...addresses]);
-  const name = list.length > 0 ? `the seeds ${list.join(', ')}` : NO_SEEDS;
+  const name = list.length > 0 ? `the seeds ${list.map(withoutLogin).join(', ')}` : NO_SEEDS;
   return { name, find: async () => list };
 }
 
@@ -43,6 +45,10 @@ export interface DnsOptions {
  */
 export function dns(host: string, port: number, options: DnsOptions = {}): Discovery {
   requireText('host', host, 253);
+  if (host.includes('@')) {
+    const message = `host is ${withoutLogin(host)}, must be a name alone`;
+    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
+  }
   requireInteger('port', port, { min: 1, max: 65_535 });
   const { protocol = 'ws', resolve = (name) => lookup(name, { all: true }) } = options;
   return {

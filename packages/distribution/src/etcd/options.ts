@@ -1,3 +1,4 @@
+import { withoutLogin } from '@ganglion/runtime';
 import type { Clock, Timers } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
@@ -101,10 +102,10 @@ const PARTS = [
 
 function requireEndpoint(endpoint: string): void {
   if (URL.canParse(endpoint)) {
-    const { protocol, pathname, username } = new URL(endpoint);
-    if (/^https?:$/.test(protocol) && pathname === '/' && username === '') return;
+    const { protocol, pathname, username, password } = new URL(endpoint);
+    if (/^https?:$/.test(protocol) && pathname === '/' && username + password === '') return;
   }
-  const shown = endpoint.replace(/^(\w+:\/\/)?.*@/s, '$1…@'); // without a password
+  const shown = withoutLogin(endpoint);
   const message = `endpoint ${shown} is none: write http://HOST:PORT or https://HOST:PORT`;
   throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
 }

@@ -13,6 +13,12 @@ function malformed(message: string): RuntimeError {
   return new RuntimeError('RUNTIME_TRANSPORT_ADDRESS', message);
 }
 
+/** An address as people may see it. No transport takes a user or password, but one may be given. */
+export function withoutLogin(address: string): string {
+  const isPath = address.startsWith('unix:/') && !address.includes('://');
+  return isPath ? address : address.replace(/^(\w+:\/\/)?.*@/s, '$1…@');
+}
+
 /**
  * Reads `scheme://host:port`; an IPv6 address is in brackets.
  * @throws RuntimeError RUNTIME_TRANSPORT_ADDRESS
@@ -21,8 +27,8 @@ export function parseHostPort(address: string, scheme: string): Place {
   const [, found, v6, name, digits] =
     /^(\w+):\/\/(?:\[([\da-f:.]+)\]|([\w.-]+)):(\d{1,5})$/i.exec(address) ?? [];
   const port = Number(digits);
-  if (found !== scheme || port > 65_535) throw malformed(`${address} is not ${scheme}://host:port`);
-  return { host: v6 ?? name ?? '', port };
+  if (found === scheme && port <= 65_535) return { host: v6 ?? name ?? '', port };
+  throw malformed(`${withoutLogin(address)} is not ${scheme}://host:port with a port up to 65535`);
 }
 
 /**
@@ -31,8 +37,10 @@ export function parseHostPort(address: string, scheme: string): Place {
  */
 export function parseUnixPath(address: string): Place {
   const path = address.slice('unix:'.length);
-  if (!address.startsWith('unix:/') || path.endsWith('/') || path.includes('\0')) {
-    throw malformed(`${JSON.stringify(address)} is not unix:/path`);
+  const shown = withoutLogin(address);
+  const isFile = !path.endsWith('/') && !path.includes('\0');
+  if (shown !== address || !address.startsWith('unix:/') || !isFile) {
+    throw malformed(`${JSON.stringify(shown)} is not unix:/path`);
   }
   const bytes = Buffer.byteLength(path);
   if (bytes > UNIX_PATH_BYTES_MAX) {

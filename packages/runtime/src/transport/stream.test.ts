@@ -173,7 +173,8 @@ describe('tcpTransport addresses and options', () => {
     'tcp://127.0.0.1:65536', 'tcp://::1:80',
   ])('RUNTIME_TRANSPORT_ADDRESS: %j', async (address) => {
     const refused = {
-      code: 'RUNTIME_TRANSPORT_ADDRESS', message: `${address} is not tcp://host:port`,
+      code: 'RUNTIME_TRANSPORT_ADDRESS',
+      message: `${address.replace('a:b', '…')} is not tcp://host:port with a port up to 65535`,
     };
     await expect(tcpTransport().listen(address, observer)).rejects.toMatchObject(refused);
     await expect(tcpTransport().connect(address, observer())).rejects.toMatchObject(refused);

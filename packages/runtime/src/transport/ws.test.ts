@@ -140,7 +140,8 @@ describe('wsTransport addresses and options', () => {
   ])('RUNTIME_TRANSPORT_ADDRESS: %j', async (address) => {
     const transport = wsTransport();
     await expect(transport.listen(address, observer)).rejects.toMatchObject({
-      code: 'RUNTIME_TRANSPORT_ADDRESS', message: `${address} is not ws://host:port`,
+      code: 'RUNTIME_TRANSPORT_ADDRESS',
+      message: `${address.replace('a:b', '…')} is not ws://host:port with a port up to 65535`,
     });
     await expect(transport.connect(address, observer())).rejects.toMatchObject({
       code: 'RUNTIME_TRANSPORT_ADDRESS',

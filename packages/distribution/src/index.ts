@@ -6,6 +6,7 @@ export type { RegistryDigest } from './cluster/messages.js';
 export { clusterDefaults } from './cluster/options.js';
 export type { Bootstrap, ClusterGroup, ClusterOptions } from './cluster/options.js';
 export type { ClusterEvent, ClusterMember } from './cluster/roll.js';
+export { SEEKERS_MAX } from './cluster/seekers.js';
 export { topic } from './cluster/topic.js';
 export { DistributionError } from './errors.js';
 export type { DistributionErrorCode } from './errors.js';

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
+import { SEEKERS_MAX } from '@ganglion/distribution';
 import { withoutLogin } from '@ganglion/runtime';
 
 import { textOf } from '../errors.js';
@@ -19,8 +20,6 @@ export interface NodeArguments {
 }
 
 const WORKERS_MAX = 1_024;
-/** As many as `joinCluster` lets found a cluster together. */
-const NODES_MAX = 64;
 const LISTEN = 'tcp://127.0.0.1:7420';
 const CLUSTER = 'ganglion';
 const ADDRESSES = ['listen', 'public', 'join', 'dns', 'etcd'] as const;
@@ -33,7 +32,7 @@ export const NODE_HELP: string = `\
   --public ADDRESS  where other nodes reach this one (default: as --listen)
   --join ADDRESSES  of other nodes, with commas between
   --found           found the cluster; on one node, once
-  --expect N        found the cluster when so many nodes have met, 1 to ${NODES_MAX}
+  --expect N        found the cluster when so many nodes have met, 1 to ${SEEKERS_MAX}
   --cluster NAME    name of the cluster (default: ${CLUSTER})
   --secret-file F   file with the secret that lets nodes in, the same on all;
                     needed to listen where other machines reach
@@ -101,7 +100,7 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
     line.integer(name, max) ?? file.integer(name, max);
   for (const name of ADDRESSES) requireNoLogin(name, text(name));
   const isFounder = line.has('found') || file.has('found');
-  const expect = integer('expect', NODES_MAX);
+  const expect = integer('expect', SEEKERS_MAX);
   if (isFounder && expect !== undefined) throw usage('--found and --expect were both given');
   const [, script, ...rest] = line.positionals;
   if (rest.length > 0) throw usage(`node takes one script, there is also ${rest[0]}`);

@@ -15,7 +15,7 @@ export interface Seeker {
   readonly follows: string;
 }
 
-/** Seekers that one node knows; more than could found one cluster are of no use. */
+/** Nodes that may found a cluster together, and so the seekers that one node knows. */
 export const SEEKERS_MAX = 64;
 
 /** See the file's header. */

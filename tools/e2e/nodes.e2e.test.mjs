@@ -110,6 +110,18 @@ test('other nodes reach a node at its --public address', LONG, async () => {
   for (const service of ['cluster', 'actors']) expect(passed).toContain(service);
 });
 
+test('a node on port 0 says the port it got, and others reach it there', LONG, async () => {
+  place = makeFolder();
+  const a = launch('a', 'tcp://127.0.0.1:0', SCRIPT, '--found');
+  let said = '';
+  a.child.stdout.on('data', (text) => void (said += text));
+  await a.waitForOutput('stdout', 'in the book: a\n');
+  const [, address] = /^ready .* at (.*)$/m.exec(said);
+  expect(address).toMatch(/^tcp:\/\/127\.0\.0\.1:[1-9]\d*$/);
+  const b = launch('b', 'tcp://127.0.0.1:0', SCRIPT, '--join', address);
+  await b.waitForOutput('stdout', 'in the book: a, b\n');
+});
+
 test('ACTORS-T1: a busy main thread and a computing worker delay no heartbeat', LONG, async () => {
   place = makeFolder();
   const [first, second] = await freeAddresses(2);

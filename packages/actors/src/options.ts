@@ -196,6 +196,7 @@ export function describeEvent(event: SystemEvent): string | undefined {
         : `${event.actor} on worker ${event.worker} has been in one turn for ${event.ms} ms` +
           (event.message === undefined ? '' : `, handling ${event.message}`);
     case 'deadLetter':
+    case 'listening':
       return undefined;
     case 'unhandled':
       return `an error on worker ${event.worker} that nobody handled: ${event.text}`;

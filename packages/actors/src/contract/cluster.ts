@@ -91,6 +91,8 @@ export interface ClusterSeat {
 export type SeatEvent =
   /** This node is no member yet, and goes on trying: why it takes long. */
   | { readonly kind: 'joining'; readonly text: string }
+  /** This node is a member. The address is as it was bound: with the port that it got for 0. */
+  | { readonly kind: 'listening'; readonly address: string }
   /** Connections that were closed for a reason since the start; at most once a second for each. */
   | { readonly kind: 'refused'; readonly reason: string; readonly connections: number };
 

@@ -60,11 +60,13 @@ export async function runNode(
 ): Promise<void> {
   const start = script === undefined ? undefined : await startOf(script);
   const end = new AbortController();
+  let { listen } = options;
   const onEvent = (event: SystemEvent): void => {
     if (event.kind === 'ended') end.abort(new AppError('APP_NODE_ENDED', event.text));
+    else if (event.kind === 'listening') listen = event.address;
     else tell(terminal, event);
   };
-  const { id, cluster, listen, seeds = [] } = options;
+  const { id, cluster, seeds = [] } = options;
   if (seeds.length > 0) terminal.labelled('joining', `cluster ${cluster} at ${seeds.join(', ')}`);
   const system = await createNode({ ...options, system: { ...options.system, onEvent } });
   const stop = interrupted(end.signal);

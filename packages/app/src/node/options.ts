@@ -81,6 +81,9 @@ export function placeOf(options: NodeOptions): NodePlace {
     if (typeof text !== 'string' || text === '') throw invalid(`a node needs the option ${name}`);
   }
   if (options.id === 'leastLoaded') throw invalid('leastLoaded is a placement, and no id');
+  if (/:\/\/.*:0+$/.test(options.publicAddress ?? '')) {
+    throw invalid('the public address has port 0, at which no other node reaches this one');
+  }
   for (const kind of PARTS) if (options[kind] !== undefined) requirePart(kind, options[kind]);
   const { system: _, secretFile, seeds: addresses = [], ...place } = options;
   if (place.transport !== undefined && secretFile !== undefined) {

@@ -34,5 +34,6 @@ export const place: ActorCluster = cluster(import.meta.url, 'place', async (comp
     timers,
     random,
   });
+  emit({ kind: 'listening', address: member.port.address });
   return seatIn(member, components, root);
 });

@@ -55,6 +55,12 @@ it.each([
   });
 });
 
+it('port 0 is no public one', () => {
+  const listen = 'tcp://127.0.0.1:0';
+  expect(() => placeOf({ ...node(listen), publicAddress: listen }))
+    .toThrow('the public address has port 0, at which no other node reaches this one');
+});
+
 it.each(['listen', 'public', 'join', 'dns', 'etcd'])('a password in --%s is not shown', (flag) => {
   expect(() => parseNodeArguments(['node', '--id=a', `--${flag}=tcp://ada:hun,ter2@a:1`]))
     .toThrow(new RegExp(`^--${flag} is tcp://…@a:1, and an address takes no user or password$`));

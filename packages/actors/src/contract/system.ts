@@ -69,7 +69,10 @@ export type SystemEvent =
       readonly node: string;
       readonly state: 'alive' | 'suspect' | 'gone';
     }
-  /** A node sent what cannot be handled, or there was no room for a message that came back. */
+  /**
+   * A node sent what cannot be handled, or there was no room for a message that came back. At most
+   * once a second.
+   */
   | { readonly kind: 'nodeRefused'; readonly node: string; readonly text: string }
   /** The system has ended without being asked to: it lost a thread, or its place in the cluster. */
   | { readonly kind: 'ended'; readonly text: string }

@@ -4,6 +4,7 @@
  * RECEPTION-1 (CLUSTER-C8): what comes back from a link is undone: an ask fails, an actor that was
  *   to be started or found is missing, a message is a dead letter.
  * RECEPTION-2: a malformed frame closes its connection. The frames around it count.
+ * RECEPTION-3: what cannot be handled is told once a second at most, so that it floods no log.
  */
 import type { ReturnCause } from '@ganglion/distribution';
 import { indexOfId } from '../actor-id.js';
@@ -24,6 +25,7 @@ import { unpack } from './pack.js';
 import type { Parcel } from './pack.js';
 import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
+import { REPORT_MS } from './refusal-reports.js';
 import type { Requests } from './requests.js';
 import { ifRoom } from './stand-ins.js';
 import type { StrangersParts } from './strangers.js';
@@ -47,6 +49,8 @@ export interface ReceptionParts extends Pick<ExchangeParts, 'thread' | 'seat' | 
 /** See the file's header. */
 export class Reception {
   readonly #parts: ReceptionParts;
+  #toldMs = -Infinity;
+  #untold = 0;
 
   constructor(parts: ReceptionParts) {
     this.#parts = parts;
@@ -69,7 +73,20 @@ export class Reception {
   }
 
   #each(parcel: Parcel, node: string, handle: (frame: FrameReader) => void): boolean {
-    return unpack(parcel, handle, (text) => this.#parts.emit({ kind: 'nodeRefused', node, text }));
+    return unpack(parcel, handle, (text) => this.#tell(node, text));
+  }
+
+  /** See RECEPTION-3. */
+  #tell(node: string, text: string): void {
+    const nowMs = this.#parts.thread.clock.monotonicMs();
+    if (nowMs < this.#toldMs + REPORT_MS) {
+      this.#untold += 1;
+      return;
+    }
+    const more = this.#untold === 0 ? '' : ` (${this.#untold} earlier refusals were not told)`;
+    this.#toldMs = nowMs;
+    this.#untold = 0;
+    this.#parts.emit({ kind: 'nodeRefused', node, text: text + more });
   }
 
   #handle(peer: Peer, frame: FrameReader): void {

@@ -22,6 +22,21 @@ test.each([
   expect(system.events).toContainEqual({ kind: 'nodeRefused', node: 'far', text });
 });
 
+test('RECEPTION-3: a flood of malformed frames is one event a second', async () => {
+  const time = virtualTime();
+  const { link, system } = near({ time });
+  for (const ms of [999, 1, 1_000, 0]) {
+    for (let n = 0; n < 100; n++) link.receive(99, {});
+    time.advance(ms);
+  }
+  await system.settle();
+  const text = 'no frame with a head has the kind 99';
+  expect(system.events.filter(({ kind }) => kind === 'nodeRefused')).toEqual(
+    ['', ' (199 earlier refusals were not told)', ' (99 earlier refusals were not told)']
+      .map((more) => ({ kind: 'nodeRefused', node: 'far', text: text + more })));
+  expect(link.refused).toHaveLength(400);
+});
+
 test('counts are told when they have risen, once a second, until that is cancelled', async () => {
   const time = virtualTime();
   const counts = { credential: 0, malformed: 0 };

@@ -2,7 +2,8 @@
 import type { Links, Port } from '@ganglion/distribution';
 import type { Timer, Timers } from '@ganglion/runtime/contract';
 
-const REPORT_MS = 1_000;
+/** From one report of refusals to the next of its kind, at least. */
+export const REPORT_MS = 1_000;
 
 /** Connections by reason. Not those that starts, ends and partitions of members bring about. */
 export function refusalsOf(port: Port, links: Links): Readonly<Record<string, number>> {

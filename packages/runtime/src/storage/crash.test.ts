@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 
 import { describe, expect, it } from 'vitest';
 
@@ -278,7 +278,8 @@ describe('a crash at any call', () => {
     const disk = new ForgetfulDisk();
     const storage = storageOn(disk, { root: '/root' });
     const full = storageOn(fillUpOnWrite(disk), { root: '/root' });
-    const failed = { code: 'RUNTIME_STORAGE_FAILED', message: 'folder/file: the disk is full' };
+    const message = `${join(full.place, 'folder/file')}: the disk is full`;
+    const failed = { code: 'RUNTIME_STORAGE_FAILED', message };
     await expect(full.append('folder/file', bytes(OLD))).rejects.toMatchObject(failed);
     expect(await readText(storage)).toBe(undefined);
     await storage.append('folder/file', bytes(OLD));
@@ -420,7 +421,8 @@ describe('a crash at any call', () => {
     const log = await storage.openLog('log');
     log.append(bytes('a'));
     disk.failAfter(1);
-    const failed = { code: 'RUNTIME_STORAGE_FAILED', message: 'log: the power failed' };
+    const message = `${join(storage.place, 'log')}: the power failed`;
+    const failed = { code: 'RUNTIME_STORAGE_FAILED', message };
     await expect(log.sync()).rejects.toMatchObject(failed);
     expect(() => log.append(bytes('b'))).toThrow(expect.objectContaining(failed));
     await expect(log.sync()).rejects.toMatchObject(failed);

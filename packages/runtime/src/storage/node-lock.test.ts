@@ -256,7 +256,7 @@ describe('locks between processes', () => {
     const storage = nodeStorage({ root });
     await expect(storage.lock('file/lock')).rejects.toMatchObject({
       code: 'RUNTIME_STORAGE_FAILED',
-      message: expect.stringMatching(/^file\/lock: .*(EEXIST|ENOTDIR)/) as string,
+      message: expect.stringMatching(`^${root}/file/lock: .*(EEXIST|ENOTDIR)`) as string,
     });
     await rm(join(root, 'file'));
     expect((await storage.lock('file/lock')).kind).toBe('taken');

@@ -47,6 +47,7 @@ class WindowSource implements ByteSource {
 
 /** What a log is made of. */
 export interface NodeLogParts {
+  /** For messages to people. */
   readonly name: string;
   readonly file: OpenFile;
   readonly limits: Required<StorageLimits>;

@@ -82,7 +82,7 @@ describe('nodeStorage', () => {
     const before = await readFile(path);
     await damage(path, before.indexOf('second'));
     await expect(nodeStorage({ root }).openLog('log')).rejects.toMatchObject({
-      code: 'RUNTIME_LOG_CORRUPT',
+      code: 'RUNTIME_LOG_CORRUPT', message: expect.stringContaining(`${path}: record 1`) as string,
     });
     expect((await readFile(path)).length).toBe(before.length);
   });
@@ -104,7 +104,7 @@ describe('nodeStorage', () => {
     const log = await nodeStorage({ root }).openLog('log');
     await damage(path, (await readFile(path)).indexOf('second'));
     await expect(records(log)).rejects.toMatchObject({
-      code: 'RUNTIME_LOG_CORRUPT', message: 'log: record 1 at byte 37 fails its check',
+      code: 'RUNTIME_LOG_CORRUPT', message: `${path}: record 1 at byte 37 fails its check`,
     });
     await log.close();
   });
@@ -142,7 +142,7 @@ describe('nodeStorage', () => {
     const storage = nodeStorage({ root });
     await expect(storage.replace('file/below', bytes('x'))).rejects.toMatchObject({
       code: 'RUNTIME_STORAGE_FAILED',
-      message: expect.stringMatching(/^file\/below: .*(EEXIST|ENOTDIR)/) as string,
+      message: expect.stringMatching(`^${root}/file/below: .*(EEXIST|ENOTDIR)`) as string,
       cause: expect.any(Error) as Error,
     });
     await expect(nodeStorage({ root: join(root, 'file') }).list('')).rejects.toMatchObject({
@@ -153,7 +153,8 @@ describe('nodeStorage', () => {
   it('RUNTIME_STORAGE_LIMIT: refuses to read a file over the limit', async () => {
     await nodeStorage({ root }).replace('large', new Uint8Array(11));
     await expect(nodeStorage({ root, fileBytesMax: 10 }).read('large')).rejects.toMatchObject({
-      code: 'RUNTIME_STORAGE_LIMIT', message: 'large has 11 bytes, the limit is 10',
+      code: 'RUNTIME_STORAGE_LIMIT',
+      message: `${join(root, 'large')} has 11 bytes, the limit is 10`,
     });
   });
 

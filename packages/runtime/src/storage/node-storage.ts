@@ -9,7 +9,7 @@ import { randomInt } from 'node:crypto';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 
 import type { LockAttempt, Log, Storage } from '../contract.js';
-import { RuntimeError } from '../errors.js';
+import { RuntimeError, textOf } from '../errors.js';
 import { isMissing, nodeFiles } from './files.js';
 import type { Files, OpenMode } from './files.js';
 import type { OpenFile } from './open-file.js';
@@ -132,8 +132,9 @@ class NodeStorage implements Storage {
       this.#requireNoLog(name);
       const file = await this.#openOrBegin(path);
       const onClose = (): void => void this.#openLogs.delete(name);
+      const shown = this.#shown(name);
       try {
-        const log = await openNodeLog({ name, file, limits: this.#limits, onClose });
+        const log = await openNodeLog({ name: shown, file, limits: this.#limits, onClose });
         this.#openLogs.add(name);
         return log;
       } catch (error) {
@@ -207,21 +208,26 @@ class NodeStorage implements Storage {
     }
   }
 
+  /** For messages: a machine may have many folders with a file of this name. */
+  #shown(name: string): string {
+    return join(this.place, name);
+  }
+
   #failed(name: string, cause: unknown): RuntimeError {
-    const message = `${name}: ${cause instanceof Error ? cause.message : String(cause)}`;
+    const message = `${this.#shown(name)}: ${textOf(cause)}`;
     return new RuntimeError('RUNTIME_STORAGE_FAILED', message, { cause });
   }
 
   #requireSize(name: string, bytes: number): void {
     const limit = this.#limits.fileBytesMax;
     if (bytes <= limit) return;
-    const message = `${name} has ${bytes} bytes, the limit is ${limit}`;
+    const message = `${this.#shown(name)} has ${bytes} bytes, the limit is ${limit}`;
     throw new RuntimeError('RUNTIME_STORAGE_LIMIT', message);
   }
 
   #requireNoLog(name: string): void {
     if (!this.#openLogs.has(name)) return;
-    throw new RuntimeError('RUNTIME_LOG_OPEN', `${name} is open as a log`);
+    throw new RuntimeError('RUNTIME_LOG_OPEN', `${this.#shown(name)} is open as a log`);
   }
 }
 

@@ -37,7 +37,8 @@ it('LOG-FLOOR-1: a founder whose log was cut does not found its cluster anew', a
   await log.close();
   await expect(machines.pass(machines.join('a', { storage }))).rejects.toMatchObject({
     code: 'DISTRIBUTION_LOG_CORRUPT',
-    message: expect.stringMatching(/^raft\/log-0 has 1 of the \d+ records that were/) as string,
+    message: expect.stringMatching(
+      /^in the storage memory, raft\/log-0 has 1 of the \d+ records that were/) as string,
   });
 });
 

@@ -40,7 +40,11 @@ export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk
   } catch (error) {
     await Promise.allSettled([opened?.close()]);
     await lock.release();
-    throw error;
+    const isCorrupt =
+      error instanceof DistributionError && error.code === 'DISTRIBUTION_LOG_CORRUPT';
+    if (!isCorrupt) throw error;
+    const message = `in the storage ${storage.place}, ${error.message}`;
+    throw new DistributionError(error.code, message, { cause: error });
   }
 }
 

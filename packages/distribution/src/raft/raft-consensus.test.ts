@@ -311,7 +311,8 @@ describe('CLUSTER-C7: raft()', () => {
     await founded(['a'], { storage });
     await running?.stopAll();
     await storage.remove('raft/log-0');
-    await expect(founded(['a'], { storage })).rejects.toThrow('raft/log-* is missing');
+    await expect(founded(['a'], { storage }))
+      .rejects.toThrow('in the storage memory, raft/log-* is missing');
   });
 
   it('refuses a command and a member that are none, and goes on', async () => {

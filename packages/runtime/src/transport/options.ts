@@ -61,7 +61,8 @@ export interface SocketTransportOptions extends TransportLimits {
    */
   readonly handshakeTimeoutMs?: number;
   /**
-   * Connections of one listener that are in their handshake; one more ends the oldest.
+   * Connections of one listener that are in their handshake; one more ends the oldest of the host
+   * that has the most.
    * @default 256
    */
   readonly halfOpenMax?: number;

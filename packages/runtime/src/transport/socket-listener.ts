@@ -3,8 +3,8 @@
  * admits it, because its peer has said the right things; it has `handshakeTimeoutMs` for that.
  *
  * Invariants: (1) a connection that is not admitted is counted in `refusals` once, at its end;
- * (2) half-open connections do not count as open ones, and the oldest gives way to one that is
- * over their limit, so that peers who say nothing keep nobody out.
+ * (2) half-open connections do not count as open ones, and over their limit the oldest of the host
+ * with the most gives way, so that a host that says nothing, however often, keeps no other out.
  */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
@@ -24,6 +24,7 @@ import { handshakeRefusal } from './security.js';
 interface HalfOpen {
   /** Of the peer, for messages to people. */
   readonly name: string;
+  readonly host: string | undefined;
   readonly socket: Socket;
   readonly timer: NodeJS.Timeout;
   /** Why it is not admitted, if it closes now. TLS tells of its own failures. */
@@ -37,6 +38,14 @@ const NODE_BACKLOG = 511;
 
 function nameOf({ remoteAddress, remotePort }: Socket): string | undefined {
   return remoteAddress === undefined ? undefined : `${remoteAddress}:${remotePort ?? 0}`;
+}
+
+/** @param all one at least, the oldest first */
+function oldestOfBusiestHost(all: readonly HalfOpen[]): HalfOpen {
+  const counts = new Map<HalfOpen['host'], number>();
+  for (const { host } of all) counts.set(host, (counts.get(host) ?? 0) + 1);
+  const countOf = ({ host }: HalfOpen): number => counts.get(host) ?? 0;
+  return all.reduce((found, next) => (countOf(next) > countOf(found) ? next : found));
 }
 
 /** See the file's header. */
@@ -137,7 +146,7 @@ export class SocketListener implements Listener {
     this.#clients += 1;
     const name = nameOf(socket) ?? `client ${this.#clients}`;
     const timer = setTimeout(() => socket.destroy(), this.#options.handshakeTimeoutMs);
-    const halfOpen: HalfOpen = { name, socket, timer, reason };
+    const halfOpen: HalfOpen = { name, host: socket.remoteAddress, socket, timer, reason };
     this.#names.set(socket, name);
     this.#halfOpen.set(name, halfOpen);
     socket.on('error', () => undefined); // `close` follows
@@ -145,8 +154,8 @@ export class SocketListener implements Listener {
       clearTimeout(timer);
       this.#drop(halfOpen);
     });
-    const [oldest] = this.#halfOpen.values();
-    if (oldest === undefined || this.#halfOpen.size <= this.#options.halfOpenMax) return;
+    if (this.#halfOpen.size <= this.#options.halfOpenMax) return;
+    const oldest = oldestOfBusiestHost([...this.#halfOpen.values()]);
     this.#drop(oldest);
     oldest.socket.destroy();
   }

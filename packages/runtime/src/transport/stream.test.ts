@@ -24,8 +24,12 @@ async function tcpListening(options: SocketTransportOptions = {}): Promise<Liste
 }
 
 /** A client that a test drives by hand, with what it was sent. */
-function stranger(address: string): { socket: Socket; received: Promise<string> } {
-  const socket = connect(Number(address.split(':').at(-1)), '127.0.0.1');
+function stranger(
+  address: string,
+  localAddress = '127.0.0.1',
+): { socket: Socket; received: Promise<string> } {
+  const port = Number(address.split(':').at(-1));
+  const socket = connect({ port, host: '127.0.0.1', localAddress });
   const chunks: Buffer[] = [];
   socket.on('data', (chunk) => chunks.push(chunk));
   socket.on('error', () => undefined);
@@ -164,6 +168,17 @@ describe('tcpTransport against peers that misbehave', () => {
     await expect.poll(() => listener.refusals, { interval: 1 })
       .toEqual({ credential: 0, full: 0, protocol: 0, unfinished: 4 });
     for (const { socket } of others) socket.destroy();
+  });
+
+  // Other systems have one address of loopback.
+  it.runIf(process.platform === 'linux')('lets no host crowd out another', async () => {
+    const { listener } = await tcpListening({ halfOpenMax: 2, handshakeTimeoutMs: 60_000 });
+    const slow = stranger(listener.address);
+    await new Promise((resolve) => slow.socket.once('connect', resolve));
+    for (let n = 0; n < 5; n += 1) stranger(listener.address, '127.0.0.2');
+    await expect.poll(() => listener.refusals.unfinished, { interval: 1 }).toBe(4);
+    slow.socket.end(GREETING);
+    await expect(slow.received).resolves.toBe(GREETING);
   });
 });
 

@@ -1,4 +1,6 @@
-import { memoryNetwork, memoryTransport, msgpackCodec, seededRandom } from '@ganglion/runtime';
+import {
+  memoryNetwork, memoryTransport, msgpackCodec, RuntimeError, seededRandom,
+} from '@ganglion/runtime';
 import type { Connection, ConnectionHandler, Transport } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -135,6 +137,22 @@ describe('a port', () => {
     }
     await expect.poll(() => port.faults).toEqual({ malformed: 1, oversized: 1, lost: 0 });
     expect(received).toEqual([1, 1]);
+  });
+
+  it.each([
+    ['ERR_SSL_DECRYPTION_FAILED_OR_BAD_RECORD_MAC', 'malformed'], ['ECONNRESET', 'lost'],
+  ])('counts a connection that ends by %s as %s', async (code, fault) => {
+    const { network, open, pass } = scene();
+    const inner = memoryTransport({ network });
+    const error = new RuntimeError('RUNTIME_CONNECTION_LOST', 'lost', { cause: { code } });
+    const listen: Transport['listen'] = (address, accept) => inner.listen(address, (connection) => {
+      const handler = accept(connection);
+      return { ...NOBODY, onClose: () => handler.onClose(error) };
+    });
+    const port = await open('a', { transport: { ...inner, listen } });
+    (await pass(inner.connect('a', NOBODY))).close();
+    await expect.poll(() => port.faults)
+      .toEqual({ malformed: 0, oversized: 0, lost: 0, [fault]: 1 });
   });
 
   it('closes a connection that says nothing, and one that is not answered', async () => {

@@ -6,10 +6,13 @@ import { encodeAnswer } from './hello.js';
 import { sendOrClose } from './send-or-close.js';
 
 /**
- * Why an accepted connection ended badly. It is `lost` if it ended without a close, inside a frame,
- * or by a record that TLS found changed or replayed.
+ * Why an accepted connection ended badly. It is `lost` if it ended without a close or inside a
+ * frame. A record that TLS found changed or replayed is `malformed`: no crash brings that about.
  */
 export type PortFault = 'malformed' | 'oversized' | 'lost';
+
+/** Codes of OpenSSL for what no end with the keys has written. */
+const BAD_RECORD = /^ERR_SSL_.*(RECORD|DECRYPT|LENGTH|WRONG_VERSION|CIPHER_OPERATION)/;
 
 /** A service's end of a connection. */
 export interface ServiceHandler extends ConnectionHandler {
@@ -80,5 +83,6 @@ export class Visitor implements ConnectionHandler {
 function faultOf(cause: Error): PortFault {
   const code = cause instanceof RuntimeError ? cause.code : undefined;
   if (code === 'RUNTIME_FRAME_TOO_LARGE') return 'oversized';
-  return code === 'RUNTIME_FRAME_MALFORMED' ? 'malformed' : 'lost';
+  const { code: below = '' }: Partial<NodeJS.ErrnoException> = cause.cause ?? {};
+  return code === 'RUNTIME_FRAME_MALFORMED' || BAD_RECORD.test(below) ? 'malformed' : 'lost';
 }

@@ -34,7 +34,7 @@ const ISOLATED = [
   'native/src/**/*.test.ts',
   '{packages/app,examples/custom-kernel}/src/**/*.test.ts',
   'packages/gpu/src/{cpu,device,collectives,dawn}/*.test.ts',
-  'packages/gpu/src/{views-in-place,lowering/attention}.test.ts',
+  'packages/gpu/src/{not-finite,small-shapes,views-in-place,lowering/attention}.test.ts',
   'packages/actors/src/devices/*.test.ts',
   'packages/actors/src/continuations.test.ts',
   'packages/memory/src/word-atomics.test.ts',

@@ -4,7 +4,6 @@ import { element, expression } from './expression.js';
 import { checkOptions } from './operand-check.js';
 import { sum } from './sums.js';
 import type { Tape, Tensor } from './tensor.js';
-import { reshape } from './views.js';
 
 /** The loss of classes as one number. */
 
@@ -39,8 +38,7 @@ export function crossEntropy(
   checkOperands('crossEntropy', tape, { logits, labels });
   checkOptions('crossEntropy', options, ['ignoreLabel']);
   const { ignoreLabel } = options;
-  const rows = logits.shape.length === 0 ? reshape(tape, logits, [1]) : logits;
-  const { losses } = tape.softmaxCrossEntropy(rows, labels, { scale: 1, ignoreLabel });
+  const { losses } = tape.softmaxCrossEntropy(logits, labels, { scale: 1, ignoreLabel });
   const count = countOthers(tape, labels, ignoreLabel ?? -1);
   return tape.map(SHARE, [sum(tape, losses), count])[0] as Tensor; // one result
 }

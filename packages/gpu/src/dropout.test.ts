@@ -100,7 +100,7 @@ test('rates, seeds, streams and draws that are none are refused by name', () => 
     .toThrow('draws has a row for each index');
 });
 
-test.each([[[3, 6], 1], [[1, 6], 3], [[], 1]])('%j with %i draws is refused', (shape, rows) => {
+test.each([[[3, 6], 1], [[1, 6], 3], [[], 2]])('%j with %i draws is refused', (shape, rows) => {
   const tape = createTape();
   const [a, draws] = [tape.input(shape), tape.input([rows, 2], 'i32')];
   expect(() => dropout(tape, a, draws, { rate: 0.5, seed: 1 })).toThrow(`dropout: a is ` +

@@ -4,6 +4,7 @@ import { element, expression } from './expression.js';
 import { checkF32, mismatch } from './operand-check.js';
 import { formatShape } from './shape.js';
 import type { Tape, Tensor, UniformOptions } from './tensor.js';
+import { reshape } from './views.js';
 
 export interface DropoutOptions extends UniformOptions {
   /** The share of elements that become 0; from 0, below 1. */
@@ -13,17 +14,19 @@ export interface DropoutOptions extends UniformOptions {
 /**
  * Each element of `a` (B,…) is 0 with the chance `rate`, else divided by 1 − rate (Srivastava and
  * others 2014). What becomes 0 is a function of `draws` (NUMERICS-N5), as `uniform` of a tape says.
+ * Rank 0 is one sample. What is dropped is 0 even where it was NaN or infinite, as is its gradient.
  */
 export function dropout(tape: Tape, a: Tensor, draws: Tensor, options: DropoutOptions): Tensor {
   checkOperands('dropout', tape, { a, draws });
   checkArgument('dropout: options', options, 'an object');
   checkF32('dropout', a);
   const rate = dropoutRate(options.rate);
-  if (a.shape[0] === undefined || a.shape[0] !== draws.shape[0]) {
+  if ((a.shape[0] ?? 1) !== draws.shape[0]) {
     mismatch(`dropout: a is ${formatShape(a.shape)} and draws is ${formatShape(draws.shape)}: ` +
       'draws has a row for each index of the first axis');
   }
-  const chances = tape.uniform(draws, a.shape.slice(1), options);
+  const drawn = tape.uniform(draws, a.shape.slice(1), options);
+  const chances = a.shape.length === 0 ? reshape(tape, drawn, [], 'all') : drawn;
   const scale = 1 / (1 - rate);
   const kept = expression((x, u) => element.pick(rate, u, 0, element.multiply(x, scale)));
   return tape.map(kept, [a, chances])[0] as Tensor; // one result

@@ -1,5 +1,5 @@
 import { checkArgument } from './argument-check.js';
-import { checkLabel, checkOptions } from './operand-check.js';
+import { checkDtype, checkLabel, checkOptions } from './operand-check.js';
 import type { ProgramBuilder } from './program-builder.js';
 import { formatShape } from './shape.js';
 import type { TapeValues } from './tape-values.js';
@@ -33,10 +33,18 @@ export class TapeRows {
   ): { readonly losses: Tensor; readonly gradient: Tensor } {
     checkArgument('softmaxCrossEntropy: options', options, 'an object');
     const { scale, ignoreLabel } = options;
-    const shape = this.#values.rows('softmaxCrossEntropy: logits', logits);
+    const { shape, dtype } = this.#values.own('softmaxCrossEntropy: logits', logits);
+    checkDtype('softmaxCrossEntropy: logits', dtype, 'f32');
+    const rows = shape.slice(0, -1);
     const what = `softmaxCrossEntropy of logits ${formatShape(shape)}: labels`;
-    this.#values.expect(what, labels, shape.slice(0, -1), 'i32');
-    const losses = this.#values.result(shape.slice(0, -1));
+    this.#values.expect(what, labels, rows, 'i32');
+    // Backends need a class, even where there is no row.
+    if (shape.length === 0 || (shape.at(-1) === 0 && rows.includes(0))) {
+      const ofOneClass = reshape(this.#tape, logits, [...rows, 1], 'all');
+      const found = this.softmaxCrossEntropy(ofOneClass, labels, options);
+      return { ...found, gradient: reshape(this.#tape, found.gradient, shape, 'all') };
+    }
+    const losses = this.#values.result(rows);
     const gradient = this.#values.result(shape);
     const ids = { logits: logits.id, labels: labels.id, losses: losses.id, gradient: gradient.id };
     checkLabel('softmaxCrossEntropy', ignoreLabel);

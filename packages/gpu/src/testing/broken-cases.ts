@@ -8,6 +8,7 @@ type Broken = readonly [Op, readonly ValueSpec[]];
 
 const PRODUCT = { a: 0, b: 1, out: 2, transposeA: false, transposeB: false } as const;
 const ROWS = 40;
+const PADDED = { size: [2, 2], stride: [1, 1], padding: [1, 1] } as const;
 
 /** Operations over rows: of fewer and of more elements than a sum has lanes. */
 function ofRows(n: number): readonly Broken[] {
@@ -58,6 +59,18 @@ const OTHERS: readonly Broken[] = [
   [
     { kind: 'viewGradient', gradient: 0, out: 1, offset: 0, sizes: [8, 3], strides: [1, 1] },
     [input(3, 24), output(3, 10)],
+  ],
+  [
+    { kind: 'conv2d', image: 0, filter: 1, out: 2, activation: 'none', ...PADDED },
+    [input(4, 2, 3, 2), input(8, 21), output(4, 3, 4, 21)],
+  ],
+  [
+    { kind: 'conv2dGradient', gradient: 0, filter: 1, out: 2, ...PADDED },
+    [input(4, 3, 4, 3), input(36, 3), output(4, 2, 3, 9)],
+  ],
+  [
+    { kind: 'shardConv2d', image: 0, gradient: 1, out: 2, edges: [0, 1, 2], sum: false, ...PADDED },
+    [input(2, 2, 3, 2), input(2, 3, 4, 9), output(2, 8, 9)],
   ],
   [
     { kind: 'attention', qkv: 0, out: 1, logSum: 2, heads: 2, causal: true, factor: 0.25 },

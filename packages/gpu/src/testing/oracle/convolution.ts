@@ -4,11 +4,11 @@ import { at, countOf, shapeOf, shardOf } from './values.js';
 
 /** Convolution in f64: every pair of an element of an image and a number of a window is visited. */
 
-/** A number of an image that is in a window, by the indices of both. */
+/** A number of a window, and the element of an image that it is. */
 interface Met {
   readonly image: number;
-  /** Index of the element among those of all images. */
-  readonly element: number;
+  /** Index of the element among those of all images; undefined in the padding. */
+  readonly element: number | undefined;
   /** Index of the window among those of all images. */
   readonly window: number;
   /** Index of the number in its window. */
@@ -33,11 +33,16 @@ function eachMet(
       const place = Math.floor(number / channels);
       const y = top + Math.floor(place / size[1]);
       const x = left + (place % size[1]);
-      if (y < 0 || y >= height || x < 0 || x >= width) continue;
+      const isInside = y >= 0 && y < height && x >= 0 && x < width;
       const element = ((image * height + y) * width + x) * channels + channel;
-      visit({ image, element, window, number });
+      visit({ image, element: isInside ? element : undefined, window, number });
     }
   }
+}
+
+/** A 0 of the padding is a factor too: times ∞ it is NaN. */
+function padded(image: Float64Array, element: number | undefined): number {
+  return element === undefined ? 0 : at(image, element);
 }
 
 export function conv2d(
@@ -51,7 +56,7 @@ export function conv2d(
   eachMet(program, op, [op.image, op.out], ({ element, window, number }) => {
     for (let j = 0; j < n; j += 1) {
       const to = window * n + j;
-      sums[to] = at(sums, to) + at(image, element) * at(filter, number * n + j);
+      sums[to] = at(sums, to) + padded(image, element) * at(filter, number * n + j);
     }
   });
   return sums.map((sum, index) => {
@@ -69,6 +74,7 @@ export function conv2dGradient(
   const n = shapeOf(program, op.gradient).at(-1) ?? 0;
   const out = new Float64Array(countOf(program, op.out));
   eachMet(program, op, [op.out, op.gradient], ({ element, window, number }) => {
+    if (element === undefined) return;
     for (let j = 0; j < n; j += 1) {
       out[element] = at(out, element) + at(gradient, window * n + j) * at(filter, number * n + j);
     }
@@ -88,7 +94,7 @@ export function shardConv2d(
     const shard = op.sum ? 0 : shardOf(op.edges, met.image);
     for (let j = 0; j < n; j += 1) {
       const to = (shard * k + met.number) * n + j;
-      out[to] = at(out, to) + at(image, met.element) * at(gradient, met.window * n + j);
+      out[to] = at(out, to) + padded(image, met.element) * at(gradient, met.window * n + j);
     }
   });
   return out;

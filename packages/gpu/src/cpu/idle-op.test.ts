@@ -15,3 +15,17 @@ test.each([[0, 0], [1, 1]])('rows of %i elements take %i kernels', (columns, exp
   createPlainRunner(tape.program(), { ...plainKernels, map });
   expect(made).toBe(expected);
 });
+
+test.each([[0, []], [1, [81]]])('the gradient of %i filters takes windows %j', (n, expected) => {
+  const tape = createTape();
+  const windows = { size: [9, 9], stride: [1, 1], padding: [4, 4] } as const;
+  const [gradient, filter] = [tape.input([1, 1, 1, n]), tape.input([81, n])];
+  tape.output(tape.conv2dGradient(gradient, filter, windows, [1, 1, 1]));
+  const taken: number[] = [];
+  const memory: PlainKernels['memory'] = (lengths, largest) => {
+    taken.push(...lengths);
+    return plainKernels.memory(lengths, largest);
+  };
+  createPlainRunner(tape.program(), { ...plainKernels, memory });
+  expect(taken).toEqual(expected);
+});

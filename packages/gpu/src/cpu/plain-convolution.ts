@@ -60,12 +60,15 @@ function convolveGradient(
   const count = size.batch * size.rows * size.columns;
   const k = columnsOf(program, op.gradient);
   const n = size.depth;
+  const elements = size.batch * size.height * size.width * size.channels;
+  // Without filters no operand is as large as a window, which may have 4 GiB.
+  if (k === 0) return (f32) => at(f32, op.out).fill(0, 0, elements);
   const block = blockOf(count, n);
   const product = kernels.product({ m: block, n, k });
   const memory = kernels.memory([block * n], { m: block, n, k });
   return (f32) => {
     const [windows] = memory() as [Float32Array];
-    const out = at(f32, op.out).fill(0, 0, size.batch * size.height * size.width * size.channels);
+    const out = at(f32, op.out).fill(0, 0, elements);
     const b = matrixOf(at(f32, op.filter), 0, k, true);
     for (let first = 0; first < count; first += block) {
       const m = Math.min(block, count - first);

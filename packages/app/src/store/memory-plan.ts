@@ -9,7 +9,7 @@
 import { ARENA_BYTES_MAX } from '@ganglion/memory';
 import type { Block } from '@ganglion/memory';
 import { byteLength } from '@ganglion/gpu';
-import type { Program } from '@ganglion/gpu/contract';
+import type { Op, Program } from '@ganglion/gpu/contract';
 
 import { AppError } from '../errors.js';
 import { commitBytes } from './layout.js';
@@ -196,14 +196,23 @@ function backendBytes({ stage, update, chunks }: KernelPrograms): number {
   return temporaries.reduce((sum, bytes) => sum + bytes, Math.max(...temporaries));
 }
 
-/** For sums over shards that wait for their other half: one for each level of the tree. */
 function scratchBytes(program: Program): number {
-  const waiting = program.ops.map((op) =>
-    ((op.kind === 'shardMatmul' || op.kind === 'shardConv2d') && op.sum
-      ? Math.log2(op.edges.length - 1) * valueBytes(program, op.out)
-      : 0));
+  const needs = program.ops.map((op) => waitingBytes(program, op) + windowBytes(program, op));
   // Scratch that grows is taken beside the one before it, and a gap too small for it.
-  return 3 * waiting.reduce((most, bytes) => Math.max(most, bytes), 0);
+  return 3 * needs.reduce((most, bytes) => Math.max(most, bytes), 0);
+}
+
+/** For sums over shards that wait for their other half: one for each level of the tree. */
+function waitingBytes(program: Program, op: Op): number {
+  const isSum = (op.kind === 'shardMatmul' || op.kind === 'shardConv2d') && op.sum;
+  return isSum ? Math.log2(op.edges.length - 1) * valueBytes(program, op.out) : 0;
+}
+
+/** A convolution holds one window however large; several only where the slack has room for them. */
+function windowBytes(program: Program, op: Op): number {
+  if (op.kind !== 'conv2d' && op.kind !== 'conv2dGradient' && op.kind !== 'shardConv2d') return 0;
+  const filter = program.values[op.kind === 'shardConv2d' ? op.out : op.filter];
+  return byteLength([filter?.shape.at(-2) ?? 0], WIDE);
 }
 
 function valueBytes(program: Program, value: number): number {

@@ -7,6 +7,7 @@ import type { TrainingDefinition, TrainingOptions } from '../definition/definiti
 import { sequential } from '../definition/layers.js';
 import { adamW, crossEntropy, sgd } from '../definition/optimizers.js';
 import { relu } from '../layers/activations.js';
+import { conv2d, flatten, reshape } from '../layers/image.js';
 import { linear } from '../layers/linear.js';
 import { referenceRun } from '../testing/reference-run.js';
 import type { StoreBlocks } from './memory-plan.js';
@@ -81,6 +82,20 @@ describe('run plan', () => {
     expect(losses[0]).toBeCloseTo(Math.log(3), 1);
     const native = planRun(definition, n, { hostMemory: true, profile: 'fma-f32' });
     expect(native.sizeBytes).toBeLessThan(planRun(definition, n).sizeBytes);
+  });
+
+  it('has room for a window of 8 MiB in WebAssembly', async () => {
+    const wide = conv2d(2, 1, { size: 1_023, padding: 511 });
+    const definition = define({
+      model: () => sequential(
+        reshape(1, 1, 2), wide, flatten(), linear(1, 3, { weight: { kind: 'zeros' }, bias: false }),
+      ),
+      data: clusters({ features: 2, classes: 3, count: 3 }),
+      batch: 1,
+      shards: 1,
+    });
+    const { losses } = await referenceRun({ definition, kernels: 1, steps: 1 });
+    expect(losses[0]).toBeCloseTo(Math.log(3), 5);
   });
 
   it('refuses a run over the limit of one arena', () => {

@@ -55,7 +55,7 @@ export function conv2d(
 /**
  * The largest element of each window and channel, as (B,H',W',C). Of padding there is none among
  * them: only the image's own elements count. Where all of those are −∞, the padding takes its
- * share of the gradient.
+ * share of the gradient. Equal ones share it; a window with a NaN has NaN for all its elements.
  */
 export function maxPool2d(tape: ImageTape, image: Tensor, options: WindowOptions): Tensor {
   checkOperands('maxPool2d', tape, { image });

@@ -87,17 +87,20 @@ export interface ElementFunctions {
   /** Of radians up to ±51,470, and NaN beyond; so is cos. */
   readonly sin: One;
   readonly cos: One;
-  /** x < 0 ? 0 : x, so NaN stays; its derivative at 0 is 0. */
+  /** x < 0 ? 0 : x, so NaN stays; its derivative at 0 and at NaN is 0. */
   readonly relu: One;
-  /** x > y ? a : b. */
+  /** x > y ? a : b; the other one gets a gradient of 0, of which an infinite slope makes NaN. */
   readonly pick: (x: TermLike, y: TermLike, a: TermLike, b: TermLike) => Term;
-  /** The larger of two numbers, NaN where either is; of equal ones y. */
+  /**
+   * The larger of two numbers, NaN where either is; of equal ones y. The gradient goes to x where
+   * that is the larger, and else to y, also at NaN.
+   */
   readonly maximum: Two;
   /** The smaller, likewise. */
   readonly minimum: Two;
-  /** 1 / (1 + e^−x). */
+  /** 1 / (1 + e^−x). Where e^−x overflows its gradient is 0, whatever comes back. */
   readonly sigmoid: One;
-  /** x / (1 + e^−x). */
+  /** x / (1 + e^−x); at −∞ that is NaN, and its gradient 0. */
   readonly silu: One;
   /** x/2 · (1 + erf(x / √2)) (Hendrycks and Gimpel 2016, without approximation). */
   readonly gelu: One;
@@ -144,7 +147,8 @@ export const element: ElementFunctions = Object.freeze({
 });
 
 /**
- * Traces `build`, which is called once with a term for each of its parameters.
+ * Traces `build`, which is called once with a term for each of its parameters. Gradients follow it
+ * step by step, also through silu and gelu: an infinite one may become NaN, as 0 · ∞ or ∞ − ∞.
  * @throws GpuError GPU_PROGRAM_INVALID over a limit, or without inputs or results.
  */
 export function expression(

@@ -120,7 +120,7 @@ export interface Tape {
   map(expression: Expression, inputs: readonly Tensor[], into?: Shape): readonly Tensor[];
   /** `map` of a + b. */
   add(a: Tensor, b: Tensor): Tensor;
-  /** `map` of a < 0 ? 0 : a. */
+  /** `map` of a < 0 ? 0 : a; its gradient at 0 and at NaN is 0. */
   relu(a: Tensor): Tensor;
   /** (S, …), or with `sum` the sum over the shards in the order of the reduction tree. */
   shardMatmul(a: Tensor, b: Tensor, edges: readonly number[], sum?: boolean): Tensor;
@@ -129,7 +129,7 @@ export interface Tape {
   /**
    * Losses (…) and the gradient of their sum times `scale` by the logits (…,N). Whatever gradients
    * start at, what goes back through the losses is times `scale`. Rows with the label `ignoreLabel`
-   * have a loss and gradients of 0.
+   * have a loss and gradients of 0, even of logits that are NaN.
    */
   softmaxCrossEntropy(
     logits: Tensor,
@@ -149,7 +149,10 @@ export interface Tape {
   ): { readonly out: Tensor; readonly scale: Tensor };
   /** Rows of a table (V,N) of any dtype by i32 indices (…), as (…,N). */
   gather(table: Tensor, indices: Tensor): Tensor;
-  /** Self-attention of (B,T,3C), as (B,T,C); `logSum` is for its gradient. */
+  /**
+   * Self-attention of (B,T,3C), as (B,T,C); `logSum` is for its gradient. Where it is causal, later
+   * tokens are left out, not weighted by 0: their NaN reaches no earlier result.
+   */
   attention(
     qkv: Tensor,
     options: AttentionOptions,

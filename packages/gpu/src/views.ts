@@ -119,7 +119,10 @@ export interface PadOptions {
   readonly after: number;
 }
 
-/** Zeros around the elements of some axes. @throws GpuError GPU_SHAPE_MISMATCH */
+/**
+ * Zeros around the elements of some axes, which are added to zeros: −0 becomes 0.
+ * @throws GpuError GPU_SHAPE_MISMATCH
+ */
 export function pad(
   tape: Pick<Tape, 'view' | 'viewGradient'>,
   a: Tensor,

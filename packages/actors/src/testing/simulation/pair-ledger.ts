@@ -4,7 +4,8 @@
  *
  * PAIRS-1 (CLUSTER-C8): they are handled in their order, each at most once, by one actor.
  * PAIRS-2 (ACTORS-W4): while both live, each is handled or comes back, once; what comes back as
- *   not delivered is not handled.
+ *   not delivered is not handled. What came back as `unknown` may have arrived, and then has one
+ *   fate there: it is handled, or the other node returns it.
  */
 import type { DeadLetterCause } from '../../contract/inspection.js';
 
@@ -36,6 +37,16 @@ export interface PairLedgerParts {
 
 /** Causes that say nothing about whether the actor had begun with the message. */
 const MAY_BE_HANDLED: ReadonlySet<string> = new Set(['inHand', 'workerLost', 'unknown']);
+
+/** PAIRS-2, for a message that has had a fate. */
+function mayFollow(before: Fate | 'accounted for', fate: Fate): boolean {
+  switch (before) {
+    case 'accounted for': return fate === 'handled' || MAY_BE_HANDLED.has(fate);
+    case 'handled': return MAY_BE_HANDLED.has(fate);
+    case 'unknown': return fate !== 'unknown' && fate !== 'notDelivered';
+    default: return fate === 'handled' && MAY_BE_HANDLED.has(before);
+  }
+}
 
 /** See the file's header. */
 export class PairLedger {
@@ -126,11 +137,7 @@ export class PairLedger {
   #close({ text, settled, fates }: Pair, number: number, fate: Fate): void {
     const before = number < settled ? 'accounted for' : fates.get(number);
     if (before !== 'accounted for') fates.set(number, fate);
-    if (before === undefined) return;
-    // Nobody may know whether a message arrived: then it can have come back and be handled.
-    const isDoubtful = MAY_BE_HANDLED.has(fate) || MAY_BE_HANDLED.has(before);
-    const isOnce = before === 'accounted for' || (before === 'handled') !== (fate === 'handled');
-    if (isOnce && (isDoubtful || fate === 'handled')) return;
+    if (before === undefined || mayFollow(before, fate)) return;
     this.#parts.violate(`${text}: ${number} was ${before}, and then ${fate}`);
   }
 }

@@ -55,14 +55,6 @@ export class Sleeper {
     this.#heap.trim();
   }
 
-  /** `hasWork` so many times, or until it is true; by plain loads, which may miss the latest. */
-  glance(looks: number): boolean {
-    const words = this.#words;
-    for (let look = 0; look < looks; look++)
-      if ((words[this.#ready] | words[this.#inbox] | words[this.#handed]) !== 0) return true;
-    return false;
-  }
-
   /** Sleeps until woken, unless `hasWork` or `busy` says that there is something to do. */
   async sleep(busy: () => boolean): Promise<void> {
     this.trim();

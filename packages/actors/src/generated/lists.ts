@@ -3,6 +3,7 @@ import { ActorBlock, MessageSlot } from '../layouts.js';
 import { FRONT_ENTRIES, PrivateBlock, TOP_ENTRIES } from '../private-block.js';
 import type { Mailboxes } from '../mailbox.js';
 import { actor, header, own, slotWord, threadOf } from './places.js';
+import { prefetchActor, prefetchMessage } from './prefetches.js';
 
 const PAYLOAD = MessageSlot.offset.inline / 4;
 
@@ -40,7 +41,10 @@ export function appendStack(mail: Mailboxes): string {
 
 /** Takes in the mail of other threads, if there is some (Mailboxes.refill). */
 export function refill(mail: Mailboxes): string {
-  return `if (${actor.remoteStack} !== 0) {
+  return `const seen = ${actor.remoteStack};
+  if (seen !== 0) {
+    ${prefetchActor('block')}
+    ${prefetchMessage(mail, 'seen')}
     const newest = atomics.exchange(block + ${ActorBlock.word.remoteStack}, 0);
     ${appendStack(mail)}
   }`;

@@ -171,7 +171,7 @@ function jumpPointer(): string {
     ${own.jumpOldest} = (oldest + 1) & ${JUMP - 1};`;
 }
 
-/** Notices.makeReady. */
+/** Notices.makeReady. It tries for an empty stack: a look first would fetch the line twice. */
 function makeReady(mail: Mailboxes): string {
   const { hintSender, hintSlot, readyStack, sleeping } = ThreadBlock.word;
   return `const owner = atomics.load(block + ${word.owner});
@@ -181,7 +181,7 @@ function makeReady(mail: Mailboxes): string {
     words[thread + ${hintSlot}] = slot;
     words[thread + ${hintSender}] = ${stamped(fromLow)};
     let expected = -1;
-    let seen = words[thread + ${readyStack}];
+    let seen = 0;
     while (seen !== expected) {
       expected = seen;
       ${actor.readyNext} = seen;

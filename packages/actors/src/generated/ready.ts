@@ -3,17 +3,20 @@
  * Scheduler.drainReady do for an actor that has nothing but mail, in the same order.
  *
  * READY-1: the hints of a thread name what its next turn may need from another core: a message, and
- *   the block of its sender, for an answer. Fetched at once, those lines cost one wait, not three.
- *   They may be anybody's by now: what is read there decides nothing.
+ *   the block of its sender, for an answer. A worker that sees work come asks for those lines at
+ *   once (PREFETCH-1), and they travel while it goes to the turn. They decide nothing.
  */
-import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
+import { ActorBlock, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import { SIGNAL_BITS_MASK } from '../notices.js';
 import { schedule } from './lists.js';
-import { actor, blockOf, own, slotWord, threadOf } from './places.js';
+import { actor, blockOf, indexIn, own, threadOf } from './places.js';
+import { prefetchActor, prefetchFreeSlot, prefetchMessage, prefetchThread } from './prefetches.js';
 
 /** See the file's header. */
 export interface ReadyRoutines {
+  /** Sleeper.hasWork so many times, or until it is true: then 1, else 0. */
+  glance(looks: number): number;
   /** Takes the ready actors, in order, and fetches their mail ahead. Returns the first, or 0. */
   takeReady(): number;
   /**
@@ -24,7 +27,6 @@ export interface ReadyRoutines {
   scheduleReady(first: number): number;
 }
 
-const PAYLOAD = MessageSlot.offset.inline / 4;
 const { ready, remoteStack, signals } = ActorBlock.word;
 
 /**
@@ -32,24 +34,16 @@ const { ready, remoteStack, signals } = ActorBlock.word;
  * same time, and not one after the other at the begin of each turn.
  */
 export function readyText(mail: Mailboxes): string {
-  const { hintSender, hintSlot } = threadOf(mail);
-  return `function takeReady() {
+  return `${glanceText(mail)}
+    function takeReady() {
       let rest = atomics.exchange(${mail.threadBlock + ThreadBlock.word.readyStack}, 0);
-      {
-        const at = ${slotWord(mail, hintSlot)};
-        const block = ${blockOf(mail, hintSender)};
-        ${own.fetched} = words[at] | words[at + ${PAYLOAD}] | ${actor.idHigh};
-      }
       let turned = 0;
       while (rest !== 0) {
         const block = ${blockOf(mail, 'rest')};
         const below = ${actor.readyNext};
         ${actor.readyNext} = turned;
         const newest = atomics.load(block + ${remoteStack});
-        if (newest > 0 && ${actor.owner} === ${mail.thread}) {
-          const at = ${slotWord(mail, 'newest')};
-          ${own.fetched} = words[at] | words[at + ${PAYLOAD}];
-        }
+        if (newest > 0 && ${actor.owner} === ${mail.thread}) ${prefetchMessage(mail, 'newest')}
         turned = rest;
         rest = below;
       }
@@ -68,6 +62,30 @@ export function readyText(mail: Mailboxes): string {
           ${schedule('index', 'return 0 - index;')}
         }
         index = next;
+      }
+      return 0;
+    }`;
+}
+
+function glanceText(mail: Mailboxes): string {
+  const { hintSender, hintSlot } = threadOf(mail);
+  const { handed, inbox, readyStack } = ThreadBlock.word;
+  const load = (word: number): string => `atomics.load(${mail.threadBlock + word})`;
+  return `function glance(looks) {
+      ${prefetchFreeSlot(mail)}
+      while (looks > 0) {
+        const top = ${load(readyStack)};
+        if (top !== 0) {
+          const slot = ${hintSlot};
+          const sender = ${indexIn(mail, hintSender)};
+          ${prefetchThread(mail)}
+          ${prefetchActor(blockOf(mail, 'top'))}
+          if (sender > 0 && sender < ${mail.blockCount}) ${prefetchActor(blockOf(mail, 'sender'))}
+          ${prefetchMessage(mail, 'slot')}
+          return 1;
+        }
+        if ((${load(inbox)} | ${load(handed)}) !== 0) return 1;
+        looks -= 1;
       }
       return 0;
     }`;

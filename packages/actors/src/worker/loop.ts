@@ -23,8 +23,11 @@ const YIELD_MS = 1;
 const SPIN_MS = { unbroken: 0.005, short: 0.02, long: 0.05 } as const;
 /** Two workers that wake each other for every answer rest for less. */
 const SOON_MS = 1;
-/** Looks for work between two looks at the clock: about a microsecond. */
-const LOOKS = 512;
+/**
+ * Looks for work between two looks at the clock: 1 to 3 µs, which is longer than another worker
+ * takes for an answer.
+ */
+const LOOKS = 4_096;
 const { runnable: RUNNABLE, turnSequence: SEQUENCE } = ThreadBlock.word;
 
 /** Why passes end: there was nothing to do, or it is libuv's turn. */
@@ -91,8 +94,8 @@ export class WorkerLoop {
    * this thread. Closures, like those of WorkerTurns; and a reaction costs less than an `await`.
    */
   private createPasses(): () => Promise<Pause> {
-    const { sleeper, spin, scheduler: { clock, lives, stealing, step } } = this;
-    const { words, mail: { runQueue, threadBlock } } = this.thread;
+    const { spin, scheduler: { clock, lives, stealing, step } } = this;
+    const { words, mail: { runQueue, threadBlock, posts: { glance } } } = this.thread;
     const settled = Promise.resolve();
     let end: (pause: Pause) => void;
     let fail: (error: unknown) => void;
@@ -111,7 +114,7 @@ export class WorkerLoop {
     const next = (): void => {
       try {
         // The way to `spinsToWork` is longer than another worker takes for its answer.
-        if (!lives.isAwaiting && runQueue.size === 0 && spin.mayIdleSpin()) sleeper.glance(LOOKS);
+        if (!lives.isAwaiting && runQueue.size === 0 && spin.mayIdleSpin()) glance(LOOKS);
         if (this.running) pass();
         else end('due');
       } catch (error) {
@@ -137,7 +140,7 @@ export class WorkerLoop {
     const nowMs = clock.look();
     stealing.ask(nowMs);
     if (clock.isDue || !this.spin.mayIdleSpin()) return false;
-    while (!this.sleeper.glance(LOOKS)) {
+    while (this.thread.mail.posts.glance(LOOKS) === 0) {
       const spunMs = this.thread.clock.monotonicMs() - nowMs;
       if (spunMs >= this.spinMs) return false;
       if (spunMs >= SPIN_MS.unbroken) this.spin.poller?.offerCpu();

@@ -9,8 +9,8 @@ type Table<T> = Readonly<Partial<Record<string, T>>>;
 
 const Op = {
   unreachable: 0x00, block: 0x02, loop: 0x03, end: 0x0b, branch: 0x0c, branchIf: 0x0d,
-  return: 0x0f, drop: 0x1a, get: 0x20, set: 0x21, load: 0x28, store: 0x36, constant: 0x41,
-  not: 0x45, shiftLeft: 0x74, atomic: 0xfe,
+  return: 0x0f, drop: 0x1a, get: 0x20, set: 0x21, load: 0x28, store: 0x36, storeByte: 0x3a,
+  constant: 0x41, not: 0x45, shiftLeft: 0x74, atomic: 0xfe,
 };
 const ARITHMETIC: Table<number> =
   { '+': 0x6a, '-': 0x6b, '*': 0x6c, '&': 0x71, '|': 0x72, '^': 0x73, '<<': 0x74, '>>': 0x75 };
@@ -25,6 +25,8 @@ const PREAMBLE = [0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0];
 /** A shared memory of 0 to 65,536 pages. */
 const ANY_SHARED_MEMORY = [0x02, 0x03, 0, 0x80, 0x80, 0x04];
 const WORD_SHIFT = 2;
+/** Of a word (ROUTINE-3). */
+const HIGHEST_BYTE = 3;
 
 /** @param offsets where each array begins in the memory, in bytes */
 export function moduleOf(routines: readonly Routine[], offsets: Table<number>): Uint8Array {
@@ -104,6 +106,10 @@ class Coder {
       case 'while':
         return this.#within(Op.block, (end) =>
           this.#within(Op.loop, (again) => this.#guarded(statement, end, again)));
+      case 'prefetchWrite': {
+        const offset = this.#address('words', statement.index) + HIGHEST_BYTE;
+        return void this.#bytes.push(Op.constant, 0, Op.storeByte, 0, ...unsigned(offset));
+      }
       default: {
         const { kind, value } = statement;
         this.#value(value);
@@ -159,12 +165,17 @@ class Coder {
   }
 
   #access(opcode: number[], { array, index }: Element, operands: readonly Expression[]): void {
+    const offset = this.#address(array, index);
+    for (const operand of operands) this.#value(operand);
+    this.#bytes.push(...opcode, WORD_SHIFT, ...unsigned(offset));
+  }
+
+  /** Leaves the variable part of a word's address on the stack, and returns the rest. */
+  #address(array: string, index: Expression): number {
     const [base, words] = splitIndex(index);
     this.#value(base);
     this.#bytes.push(Op.constant, WORD_SHIFT, Op.shiftLeft);
-    for (const operand of operands) this.#value(operand);
-    const offset = find(this.#offsets, array, 'array') + 4 * words;
-    this.#bytes.push(...opcode, WORD_SHIFT, ...unsigned(offset));
+    return find(this.#offsets, array, 'array') + 4 * words;
   }
 
   #variable(opcode: number, name: string): void {

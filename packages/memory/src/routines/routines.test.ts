@@ -55,10 +55,23 @@ test('ROUTINE-1: random routines do the same as WebAssembly and as JavaScript', 
   expect(translated.trace).toEqual(plain.trace);
 });
 
+test('ROUTINE-3: prefetchWrite changes no word below 2^24, and stores to the one it names', () => {
+  const text = 'function f(a) { prefetchWrite(a + 1); return 0; }';
+  const given = [-1, 2 ** 24 - 1, -1, -1, -1];
+  const after = [createRegion(PLAN).words, new Int32Array(256)].map((words) => {
+    words.set(given);
+    const { f } = compileRoutines<Routines>(text, { words });
+    f(0, 0);
+    f(2, 0);
+    return [...words.subarray(0, given.length)];
+  });
+  expect(after).toEqual([given.with(3, 2 ** 24 - 1), given]);
+});
+
 test.each([
   'return a / 2;', 'return 1.5;', 'return 2147483648;', 'return a >>> 1;', 'return f(a);',
   'return b;', 'return other[0];', 'return a < 1;', 'if (a) return 1;', 'return atomics.or(0, 1);',
-  '1 = a;', '{ const b = 1; } return b;', '{',
+  '1 = a;', 'return prefetchWrite(a);', '{ const b = 1; } return b;', '{',
 ])('what is outside the syntax is refused: %s', (body) => {
   const { words } = createRegion(PLAN);
   expect(() => compileRoutines(`function f(a) { ${body} }`, { words })).toThrow(/a routine/);

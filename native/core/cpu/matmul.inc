@@ -6,11 +6,10 @@ constexpr int64_t kPackColumnsMin = 128;
 constexpr int64_t kPackRowsMin = 400;
 constexpr int64_t kPackRowsMinEvicted = 2 * kTileRows + 1;
 // Floats of a block of a that stay in the first cache besides a panel of b, and of a block of b
-// that stays in the second: then a is read in place, a few rows at a time.
+// that stays in the second: then a is read in place, a few rows at a time. Of a larger block, tiles
+// ask for each panel ahead.
 constexpr int64_t kFewRowsFloats = 3072;
 constexpr int64_t kNearFloats = 1 << 17;
-// A larger block of b comes from beyond the second cache for every block of a.
-constexpr int64_t kFarFloats = 1 << 18;
 
 void packBlockA(const MatmulTask& task, const Block& block) {
   int64_t i = 0;
@@ -180,15 +179,14 @@ void matmul(const MatmulTask& task) {
   block.tileRows = thin ? task.m : kTileRows;
   block.panelColumns = thin ? kThinVectors[task.m] * kW : kTileColumns;
   const int64_t depth = lesser(kBlockDepth, task.k);
-  const int64_t blockFloats = lesser(kBlockColumns, task.n) * depth;
-  const bool near = blockFloats <= kNearFloats;
+  const bool near = lesser(kBlockColumns, task.n) * depth <= kNearFloats;
   block.packsA = task.n >= kPackColumnsMin && !thin && (task.transposeA || !near);
   const bool keepsB =
       task.reuse == Reuse::again && !thin && task.n <= kBlockColumns && task.k <= kBlockDepth;
   const bool evicted = evictsItself(depth, task.strideB);
   const int64_t ownRows = task.m / task.bands.lanes;
   block.packsB = task.transposeB || ownRows >= (evicted ? kPackRowsMinEvicted : kPackRowsMin);
-  const bool looksAhead = block.packsA && block.packsB && blockFloats > kFarFloats;
+  const bool looksAhead = block.packsA && block.packsB && !near;
   for (int64_t column = 0; column < task.n; column += kBlockColumns) {
     block.column = column;
     block.columns = lesser(kBlockColumns, task.n - column);

@@ -16,7 +16,7 @@ export interface Discovery {
 /** Addresses that one answer may have; the rest is not used. */
 export const SEEDS_MAX = 64;
 
-const NO_SEEDS = 'nobody: give this node seeds, or have it found the cluster';
+const NO_SEEDS = 'nobody: give this node seeds, or have it found the cluster if there is none yet';
 
 /** A fixed list. */
 export function seeds(addresses: readonly string[]): Discovery {

@@ -42,7 +42,7 @@ export function appendStack(mail: Mailboxes): string {
 /** Takes in the mail of other threads, if there is some (Mailboxes.refill). */
 export function refill(mail: Mailboxes): string {
   return `const seen = ${actor.remoteStack};
-  if (seen !== 0) {
+  if (seen > 0) {
     ${prefetchActor('block')}
     ${prefetchMessage(mail, 'seen')}
     const newest = atomics.exchange(block + ${ActorBlock.word.remoteStack}, 0);

@@ -20,14 +20,11 @@ import { WokenWorker } from './woken.js';
 const STEP_MESSAGES = 512;
 const YIELD_MESSAGES = 10_000;
 const YIELD_MS = 1;
-const SPIN_MS = { unbroken: 0.005, short: 0.02, long: 0.05 } as const;
+const SPIN_MS = { unbroken: 0.003, short: 0.02, long: 0.05 } as const;
 /** Two workers that wake each other for every answer rest for less. */
 const SOON_MS = 1;
-/**
- * Looks for work between two looks at the clock: 1 to 3 µs, which is longer than another worker
- * takes for an answer.
- */
-const LOOKS = 4_096;
+/** Looks for work between two looks at the clock: 1 to 2 µs, longer than an answer takes. */
+const LOOKS = 1_024;
 const { runnable: RUNNABLE, turnSequence: SEQUENCE } = ThreadBlock.word;
 
 /** Why passes end: there was nothing to do, or it is libuv's turn. */

@@ -34,8 +34,6 @@ export const PrivateBlock = struct(4_864, {
   frontTail: 'u32',
   /** FRONT_ENTRIES while routines may use the front, else 0. */
   frontLimit: 'u32',
-  /** What was read ahead, kept so that no compiler drops the loads. */
-  fetched: 'u32',
   /** The rest of a ready stack that was taken. */
   nextReady: 'u32',
   stamp: ['u32', 8],
@@ -55,5 +53,5 @@ export const PrivateBlock = struct(4_864, {
   due: 'u32',
   top: ['u32', TOP_ENTRIES],
   front: ['u32', FRONT_ENTRIES],
-  reserved: ['u8', 68],
+  reserved: ['u8', 72],
 });

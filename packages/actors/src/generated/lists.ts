@@ -27,10 +27,10 @@ export function appendStack(mail: Mailboxes): string {
     while (rest !== 0) {
       const at = ${slotWord(mail, 'rest')};
       const below = ${header.next};
-      ${own.fetched} = words[at + ${PAYLOAD}];
+      prefetchRead(at + ${PAYLOAD});
       const jump = ${header.askTicket};
       if (jump > 0 && jump <= ${mail.slotCount} && below !== 0 && ${header.askThread} === 0)
-        ${own.fetched} = words[${slotWord(mail, 'jump')}];
+        prefetchRead(${slotWord(mail, 'jump')});
       ${header.next} = turned;
       turned = rest;
       rest = below;

@@ -28,7 +28,7 @@ export function prefetchMessage(mail: Mailboxes, slot: string): string {
   return `{
     const at = ${slotWord(mail, slotIn(mail, slot))};
     prefetchWrite(at + ${TIME_HIGH});
-    ${own.fetched} = words[at + ${PAYLOAD}];
+    prefetchRead(at + ${PAYLOAD});
   }`;
 }
 

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import { ref, u32 } from '../kinds.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
-import { PrivateBlock } from '../private-block.js';
 import { steppedSystem } from '../testing/index.js';
 import type { ActorThread } from '../thread.js';
 
@@ -33,14 +32,13 @@ async function withMail() {
   return { system, thread: system.workers[1].thread };
 }
 
-/** Looks, and returns the words that this has changed, but for the thread's own `fetched`. */
+/** Looks, and returns the words that this has changed. */
 function changedByGlance({ words, mail }: ActorThread): readonly number[] {
   const before = words.slice();
   expect(mail.posts.glance(1)).toBe(1);
-  const fetched = mail.own.byteOffset / 4 + PrivateBlock.plain.fetched;
   const changed: number[] = [];
   for (let word = 0; word < words.length; word++)
-    if (words[word] !== before[word] && word !== fetched) changed.push(word);
+    if (words[word] !== before[word]) changed.push(word);
   return changed;
 }
 

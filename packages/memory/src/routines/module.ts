@@ -106,6 +106,9 @@ class Coder {
       case 'while':
         return this.#within(Op.block, (end) =>
           this.#within(Op.loop, (again) => this.#guarded(statement, end, again)));
+      case 'prefetchRead':
+        this.#access([Op.load], { kind: 'element', array: 'words', index: statement.index }, []);
+        return void this.#bytes.push(Op.drop);
       case 'prefetchWrite': {
         const offset = this.#address('words', statement.index) + HIGHEST_BYTE;
         return void this.#bytes.push(Op.constant, 0, Op.storeByte, 0, ...unsigned(offset));

@@ -55,8 +55,8 @@ test('ROUTINE-1: random routines do the same as WebAssembly and as JavaScript', 
   expect(translated.trace).toEqual(plain.trace);
 });
 
-test('ROUTINE-3: prefetchWrite changes no word below 2^24, and stores to the one it names', () => {
-  const text = 'function f(a) { prefetchWrite(a + 1); return 0; }';
+test('ROUTINE-3: prefetches change no word below 2^24, and one for a write stores', () => {
+  const text = 'function f(a) { prefetchRead(a); prefetchWrite(a + 1); return 0; }';
   const given = [-1, 2 ** 24 - 1, -1, -1, -1];
   const after = [createRegion(PLAN).words, new Int32Array(256)].map((words) => {
     words.set(given);

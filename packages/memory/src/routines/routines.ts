@@ -7,10 +7,11 @@
  * has to keep to this: a variable holds a 32-bit integer (`| 0` where a sum may wrap); an index is
  * inside its array, and is a sum of terms that are not negative and have no effects; every way
  * through a routine ends in `return`.
- * ROUTINE-2: a routine calls nothing but `atomics`, those of `words` (word-atomics.ts), and this:
- * ROUTINE-3: `prefetchWrite(index);` asks for the cache line of a word of `words` as a store does,
- *   and does not wait for it. It is no access. WebAssembly has no such instruction, and stores a 0
- *   into the word's highest byte: so the word must be one that is always from 0 to 2^24 − 1.
+ * ROUTINE-2: a routine calls nothing but `atomics`, those of `words` (word-atomics.ts), and these:
+ * ROUTINE-3: `prefetchRead(index);` and `prefetchWrite(index);` ask for the cache line of a word of
+ *   `words`, and count as no access. WebAssembly has no such instructions. The first is a load,
+ *   which the engine keeps because it may trap. The second stores a 0 into the word's highest byte:
+ *   so that word must be one that is always from 0 to 2^24 − 1.
  */
 import assert from 'node:assert/strict';
 import type { ArenaMemory } from '../contract.js';
@@ -30,6 +31,7 @@ export interface RoutineArrays {
 
 /** Translations that are kept: a simulation makes thousands of systems with the same texts. */
 const KEPT_MAX = 64;
+const NO_PREFETCHES = 'function prefetchRead() {} function prefetchWrite() {}';
 
 /** By text, each with what it was told of its arrays. */
 type Translations<T> = Map<string, { readonly arrays: string; readonly made: T }>;
@@ -78,7 +80,7 @@ function asScript(text: string, arrays: RoutineArrays): object {
   const script = kept(scripts, text, parameters, () => {
     const names = parseRoutines(text).map(({ name }) => name);
     const calls = text.replaceAll(/\batomics\.(\w+)\(/g, 'Atomics.$1(words, ');
-    const body = `function prefetchWrite() {} ${calls} return { ${names.join()} };`;
+    const body = `${NO_PREFETCHES} ${calls} return { ${names.join()} };`;
     return new Function(parameters, `'use strict'; ${body}`);
   });
   return script(...Object.values(arrays)) as object;

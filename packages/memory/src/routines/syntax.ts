@@ -25,7 +25,7 @@ export type Statement =
   | { readonly kind: 'declare'; readonly name: string; readonly value: Expression }
   | { readonly kind: 'assign'; readonly target: Expression; readonly value: Expression }
   | { readonly kind: 'return' | 'effect'; readonly value: Expression }
-  | { readonly kind: 'prefetchWrite'; readonly index: Expression }
+  | { readonly kind: 'prefetchRead' | 'prefetchWrite'; readonly index: Expression }
   | { readonly kind: 'while'; readonly test: Expression; readonly body: Statement }
   | {
     readonly kind: 'if'; readonly test: Expression;
@@ -90,10 +90,11 @@ class Parser {
     if (this.#accept('const') || this.#accept('let'))
       return { kind: 'declare', name: this.#take(NAME), value: this.#between('=', ';') };
     if (this.#accept('return')) return { kind: 'return', value: this.#before(';') };
-    if (this.#accept('prefetchWrite')) {
+    for (const kind of ['prefetchRead', 'prefetchWrite'] as const) {
+      if (!this.#accept(kind)) continue;
       const index = this.#between('(', ')');
       this.#expect(';');
-      return { kind: 'prefetchWrite', index };
+      return { kind, index };
     }
     const target = this.#operand();
     if (this.#accept(';')) return { kind: 'effect', value: target };

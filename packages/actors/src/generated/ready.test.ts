@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import { ref, u32 } from '../kinds.js';
-import { ActorBlock, ThreadBlock } from '../layouts.js';
+import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { steppedSystem } from '../testing/index.js';
 import type { ActorThread } from '../thread.js';
 
@@ -56,6 +56,19 @@ test('PREFETCH-1, PREFETCH-2: prefetches change only the payload of a free slot'
   expect(changedByGlance(thread)).toEqual([thread.payloadWord(free)]);
   await system.settle();
   expect(got).toEqual([0xffff_ffff]);
+});
+
+test('PREFETCH-2: the stores go to the words that stay small, and to no others', async () => {
+  const { thread } = await withMail();
+  const { words, mail: { threadBlock, slotBase } } = thread;
+  const { hintSender, hintSlot, readyStack, sleeping } = ThreadBlock.word;
+  const heirs = [hintSender, readyStack].map((word) =>
+    thread.blockOf(words[threadBlock + word]) + ActorBlock.word.heir);
+  const slot = slotBase + (words[threadBlock + hintSlot] * MessageSlot.size) / 4;
+  const small = [threadBlock + sleeping, ...heirs, slot + MessageSlot.offset.timestamp / 4 + 1];
+  thread.mail.posts.glance(1); // clears the free slot
+  for (const word of small) words[word] = -1;
+  expect(new Set(changedByGlance(thread))).toEqual(new Set(small));
 });
 
 test('READY-1: a hint that names no actor leads to no store', async () => {

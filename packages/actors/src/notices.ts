@@ -176,23 +176,24 @@ export class Notices {
   /**
    * Sets bits for the owner. False if the actor has ended: the bits never reach another that took
    * its place.
+   * @param withdrawn bits that are cleared in the same moment, if the owner has not taken them
    */
-  signal(low: number, high: number, bits: number): boolean {
+  signal(low: number, high: number, bits: number, withdrawn = 0): boolean {
     this.enter(indexOfId(low));
-    const told = this.setSignals(low, high, bits);
+    const told = this.setSignals(low, high, bits, withdrawn);
     this.leave();
     return told;
   }
 
   /** `signal`, within what SENDING-1 covers. */
-  setSignals(low: number, high: number, bits: number): boolean {
+  setSignals(low: number, high: number, bits: number, withdrawn = 0): boolean {
     const index = indexOfId(low);
     const word = this.blocks + index * BLOCK_WORDS + SIGNALS;
     const generation = generationOfId(low, high) & SIGNAL_GENERATION_MASK;
     for (;;) {
       const seen = this.atomics.load(word);
       if (seen >>> SIGNAL_BITS !== generation) return false;
-      if (this.atomics.compareExchange(word, seen, seen | bits) === seen) break;
+      if (this.atomics.compareExchange(word, seen, (seen & ~withdrawn) | bits) === seen) break;
     }
     this.makeReady(index);
     return true;

@@ -7,7 +7,9 @@ import { generationOfId, indexOfId } from '../actor-id.js';
 import { textOf } from '../errors.js';
 import { ActorBlock, SystemBlock, ThreadBlock } from '../layouts.js';
 import { freshSignals } from '../notices.js';
-import { CONTROL_THREAD, FIRST_WORKER_THREAD, Phase, reasonOf, Report, Signal } from '../phases.js';
+import {
+  CONTROL_THREAD, EXITS, FIRST_WORKER_THREAD, Phase, reasonOf, Report, Signal,
+} from '../phases.js';
 import type { Poller } from '../poller.js';
 import type {
   ControlData,
@@ -185,7 +187,8 @@ export class Control implements SupervisedActors {
   }
 
   restart(id: IdWords): void {
-    this.#thread.mail.notices.signal(id.low, id.high, Signal.start);
+    // An exit signal that still waits was meant for the incarnation that has ended (SUPERVISION-4).
+    this.#thread.mail.notices.signal(id.low, id.high, Signal.start, EXITS);
   }
 
   shutdown(id: IdWords): void {

@@ -136,7 +136,8 @@ class ThreadEnd implements BlockHeapThread {
   tryFree(block: number, generation: number): boolean {
     const memory = this.#memory;
     const words = this.#words;
-    const inside = block > 0 && block <= memory.segments * SEGMENT_GRANULES;
+    const inside = (block | 0) === block && block > 0
+      && block <= memory.segments * SEGMENT_GRANULES;
     const segment = (block - 1) >> SEGMENT_BITS;
     const own = inside && Atomics.load(words, memory.owners + segment) === this.#index + 1;
     const next = (generation & ~STATE_MASK) | (own ? FREE : RETURNING);

@@ -113,7 +113,7 @@ export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): Blo
   );
   const state = (block: number): number => memory.table + 2 * (block - 1);
   const isLive = (block: number, generation: number): boolean =>
-    block > 0 && block <= segments * SEGMENT_GRANULES
+    (block | 0) === block && block > 0 && block <= segments * SEGMENT_GRANULES
     && (generation & STATE_MASK) === LIVE && Atomics.load(words, state(block)) === generation;
   return Object.freeze({
     segments,

@@ -1,7 +1,8 @@
 /** Calls that would harm memory which is not theirs: each is refused, and changes nothing. */
 import { struct } from '@ganglion/runtime/layout';
 import { expect, test } from 'vitest';
-import { createBlockHeap } from './block-heap.js';
+import { blockHeapWords, createBlockHeap } from './block-heap.js';
+import { BLOCK_BYTES_MAX } from './block-heap-thread.js';
 import { createBoundedArray } from './bounded-array.js';
 import { createBoundedQueue } from './bounded-queue.js';
 import { createCacheAlignedArray } from './cache-aligned-array.js';
@@ -9,6 +10,8 @@ import { createSlab, slabWords } from './slab.js';
 
 const classes = [{ sizeBytes: 64, count: 4 }];
 const SLAB = { classes, control: 0, data: slabWords(classes).control };
+const HEAP = { segments: 1, threads: 1, data: 0, control: BLOCK_BYTES_MAX / 4 };
+const HEAP_END = HEAP.control + blockHeapWords(1, 1);
 const Pair = struct(8, { a: 'i32', b: 'i32' });
 const wordsOf = (count: number): Int32Array => new Int32Array(new SharedArrayBuffer(4 * count));
 const coded = (code: string): object => expect.objectContaining({ code });
@@ -66,4 +69,12 @@ test('EXCHANGE-QUEUE-2: the count does not depend on hints that were written lat
     return count;
   });
   expect(counts).toEqual([0, 1, 2, 3, 4, 0, 1, 2, 3, 4]);
+});
+
+test('BLOCK-HEAP-2: a number between two blocks is none, though a size lies there', () => {
+  const heap = createBlockHeap(wordsOf(HEAP_END), HEAP);
+  const end = heap.thread(0);
+  const block = end.allocate(65);
+  expect([heap.isLive(block + 0.5, 65), end.tryFree(block + 0.5, 65)]).toEqual([false, false]);
+  expect(end.allocate(1)).not.toBe(block);
 });

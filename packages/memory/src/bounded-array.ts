@@ -16,7 +16,7 @@
  */
 import assert from 'node:assert/strict';
 import type { Field, Struct } from '@ganglion/runtime/layout';
-import { MemoryError, requireWords } from './errors.js';
+import { isLineStart, MemoryError, requireWords } from './errors.js';
 import { readStruct, writeStruct } from './struct-access.js';
 import type { ElementOf } from './struct-access.js';
 
@@ -78,7 +78,7 @@ export function createBoundedArray<F extends Record<string, Field>>(
   words: Int32Array, layout: BoundedArrayLayout<F>,
 ): BoundedArray<F> {
   const { struct, capacity, word } = layout;
-  if (!Number.isSafeInteger(capacity) || capacity < 1 || !(word >= 0) || word % LINE_WORDS !== 0) {
+  if (!Number.isSafeInteger(capacity) || capacity < 1 || !isLineStart(word)) {
     throw new MemoryError('MEMORY_OPTION_INVALID',
       `a bounded array of ${capacity} elements at word ${word}; the capacity is an integer from 1, `
       + `the word a multiple of ${LINE_WORDS}`);

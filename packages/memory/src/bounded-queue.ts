@@ -5,7 +5,7 @@
  * end, exchange-queue.ts for more. Does not own the words, whose zeros are an empty queue.
  */
 import type { BoundedQueue, QueueConsumer, QueueProducer } from './contract.js';
-import { MemoryError, requireWords } from './errors.js';
+import { isLineStart, MemoryError, requireWords } from './errors.js';
 import {
   countExchange, exchangeQueueWords, openExchangeConsumer, openExchangeProducer,
 } from './exchange-queue.js';
@@ -64,10 +64,10 @@ export function resolveBoundedQueueOptions(
   if (!Object.hasOwn(ENDS_OF, kind)) {
     throw invalid(`kind is ${kind}, must be one of ${Object.keys(ENDS_OF)}`);
   }
-  if (!Number.isSafeInteger(word) || word < 0 || word % 16 !== 0) {
+  if (!isLineStart(word)) {
     throw invalid(`word is ${word}, must be a multiple of 16`);
   }
-  if (!(capacity >= 1) || !Number.isInteger(Math.log2(capacity))) {
+  if (!Number.isInteger(capacity) || capacity < 1 || !Number.isInteger(Math.log2(capacity))) {
     throw invalid(`capacity is ${capacity}, must be a power of two from 1`);
   }
   if (capacity > BOUNDED_QUEUE_CAPACITY_MAX) {

@@ -26,6 +26,11 @@ export class MemoryError extends Error {
   }
 }
 
+/** True for the first word of a cache line. */
+export function isLineStart(word: number): boolean {
+  return Number.isSafeInteger(word) && word >= 0 && word % 16 === 0;
+}
+
 /** @throws MemoryError MEMORY_LIMIT if a structure ends beyond its words */
 export function requireWords(what: string, words: Int32Array, end: number): void {
   if (end <= words.length) return;

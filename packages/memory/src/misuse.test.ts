@@ -78,3 +78,12 @@ test('BLOCK-HEAP-2: a number between two blocks is none, though a size lies ther
   expect([heap.isLive(block + 0.5, 65), end.tryFree(block + 0.5, 65)]).toEqual([false, false]);
   expect(end.allocate(1)).not.toBe(block);
 });
+
+test.each<readonly [string, (words: Int32Array, text: never) => unknown]>([
+  ['the capacity of a queue', (words, capacity) => createBoundedQueue(words, { capacity })],
+  ['the word of an array',
+    (words, word) => createBoundedArray(words, { struct: Pair, capacity: 2, word })],
+  ['the data of a slab', (words, data) => createSlab(words, { classes, control: 0, data })],
+])('%s is no text, to which numbers would be appended', (_what, make) => {
+  expect(() => make(wordsOf(2 ** 18), '8192' as never)).toThrow(coded('MEMORY_OPTION_INVALID'));
+});

@@ -21,7 +21,7 @@
  *
  * Threads: one `SlabThread` for each thread index, used by that thread only; `Slab` by all.
  */
-import { MemoryError, requireWords } from './errors.js';
+import { isLineStart, MemoryError, requireWords } from './errors.js';
 import { createSlotPool, requireThread, slotPoolWords } from './slot-pool.js';
 import type { SlotPool, SlotPoolThread } from './slot-pool.js';
 
@@ -144,7 +144,7 @@ function checkClasses(classes: readonly SlabClass[]): void {
 
 function checkPlaces({ classes, control, data }: SlabLayout): void {
   const sizes = slabWords(classes);
-  const areLines = [control, data].every((word) => word >= 0 && word % (LINE_BYTES / 4) === 0);
+  const areLines = [control, data].every(isLineStart);
   if (areLines && (control + sizes.control <= data || data + sizes.data <= control)) return;
   throw new MemoryError('MEMORY_OPTION_INVALID',
     `a slab's ${sizes.control} words of control at ${control} and ${sizes.data} of data at `

@@ -35,13 +35,14 @@ import {
   SEGMENT_GRANULES, STATE_MASK,
 } from './block-heap-thread.js';
 import type { BlockHeapThread, HeapMemory } from './block-heap-thread.js';
-import { MemoryError, requireWords } from './errors.js';
+import { isLineStart, MemoryError, requireWords } from './errors.js';
 import { createReturnStacks } from './return-stack.js';
 
 /** Most segments of one heap: 4 GiB. */
 export const BLOCK_SEGMENTS_MAX: number = 2 ** 12;
 
 const LINE_WORDS = 16;
+const SEGMENT_WORDS = BLOCK_BYTES_MAX / 4;
 
 /** Where a heap lies. */
 export interface BlockHeapLayout {
@@ -92,12 +93,7 @@ export function blockHeapWords(segments: number, threads: number): number {
   return lines * LINE_WORDS + 2 * segments * SEGMENT_GRANULES;
 }
 
-/**
- * @throws MemoryError MEMORY_OPTION_INVALID or MEMORY_LIMIT for a number of segments outside [1,
- * 4096].
- */
-export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): BlockHeap {
-  const { segments, threads } = layout;
+function checkLayout({ segments, threads, data, control }: BlockHeapLayout): void {
   if (!Number.isSafeInteger(segments) || segments < 1) {
     throw new MemoryError('MEMORY_OPTION_INVALID',
       `a block heap of ${segments} segments; it must be an integer from 1`);
@@ -106,10 +102,26 @@ export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): Blo
     throw new MemoryError('MEMORY_LIMIT',
       `a block heap of ${segments} segments, the limit is ${BLOCK_SEGMENTS_MAX}`);
   }
+  if (!Number.isSafeInteger(threads) || threads < 1) {
+    throw new MemoryError('MEMORY_OPTION_INVALID',
+      `a block heap of ${threads} threads; it must be an integer from 1`);
+  }
+  const [controlWords, dataWords] = [blockHeapWords(segments, threads), segments * SEGMENT_WORDS];
+  const areApart = control + controlWords <= data || data + dataWords <= control;
+  if (areApart && isLineStart(control) && isLineStart(data)) return;
+  throw new MemoryError('MEMORY_OPTION_INVALID',
+    `a block heap's ${controlWords} words of control at ${control} and ${dataWords} of data at `
+    + `${data}; both begin at a multiple of ${LINE_WORDS} and do not overlap`);
+}
+
+/** @throws MemoryError MEMORY_OPTION_INVALID or MEMORY_LIMIT for a layout that is not possible. */
+export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): BlockHeap {
+  checkLayout(layout);
+  const { segments, threads } = layout;
   const memory = memoryOf(words, layout);
   const end = Math.max(
     layout.control + blockHeapWords(segments, threads),
-    layout.data + (segments * BLOCK_BYTES_MAX) / 4,
+    layout.data + segments * SEGMENT_WORDS,
   );
   const state = (block: number): number => memory.table + 2 * (block - 1);
   const isLive = (block: number, generation: number): boolean =>

@@ -27,9 +27,9 @@
  * Threads: one `BufferThread` for each index, used by that thread only.
  */
 import type { BlockHeap } from './block-heap.js';
-import { COUNT_STEP } from './block-heap-thread.js';
+import { BLOCK_BYTES_MAX, COUNT_STEP } from './block-heap-thread.js';
 import type { BlockHeapThread } from './block-heap-thread.js';
-import { MemoryError, requireWords } from './errors.js';
+import { isLineStart, MemoryError, requireWords } from './errors.js';
 import { LeaseTable, LEASES_MAX, leaseTableWords } from './lease-table.js';
 import type { Lease } from './lease-table.js';
 
@@ -101,7 +101,19 @@ export function bufferWords(heap: BlockHeap, threads: number, leases: number): n
   return threads * LINE_WORDS + heap.blockCount + leaseTableWords(leases);
 }
 
-/** @throws MemoryError MEMORY_LIMIT for leases or threads outside their limits. */
+function checkPlace(words: Int32Array, { heap, threads, leases, control }: BuffersLayout): void {
+  const count = bufferWords(heap, threads, leases);
+  const fromBlocks = words.byteOffset + 4 * control - heap.byteOffset(1);
+  const isApart = fromBlocks + 4 * count <= 0 || fromBlocks >= heap.segments * BLOCK_BYTES_MAX;
+  if (isApart && isLineStart(control)) return;
+  throw new MemoryError('MEMORY_OPTION_INVALID', `the buffers' ${count} words of control at `
+    + `${control}; they begin at a multiple of ${LINE_WORDS} and lie outside the heap's blocks`);
+}
+
+/**
+ * @throws MemoryError MEMORY_LIMIT for leases or threads outside their limits,
+ * MEMORY_OPTION_INVALID for a place that is not possible.
+ */
 export function createBuffers(words: Int32Array, layout: BuffersLayout): Buffers {
   const { heap, threads, leases, control } = layout;
   if (!Number.isSafeInteger(leases) || leases < 1 || leases > LEASES_MAX) {
@@ -117,6 +129,7 @@ export function createBuffers(words: Int32Array, layout: BuffersLayout): Buffers
           `thread index ${index} of buffers, the limit is ${threads - 1}`);
       }
       requireWords('a table of buffers', words, control + bufferWords(heap, threads, leases));
+      checkPlace(words, layout);
       const line = control + index * LINE_WORDS;
       return new BufferEnd({ words, heap, heapEnd, leases: table, line, owners, index });
     },

@@ -5,6 +5,7 @@ import { blockHeapWords, createBlockHeap } from './block-heap.js';
 import { BLOCK_BYTES_MAX } from './block-heap-thread.js';
 import { createBoundedArray } from './bounded-array.js';
 import { createBoundedQueue } from './bounded-queue.js';
+import { createBuffers } from './buffers.js';
 import { createCacheAlignedArray } from './cache-aligned-array.js';
 import { createSlab, slabWords } from './slab.js';
 
@@ -19,8 +20,7 @@ const coded = (code: string): object => expect.objectContaining({ code });
 test.each<readonly [string, (words: Int32Array) => unknown]>([
   ['a bounded queue of 256 records', (words) => createBoundedQueue(words, {})],
   ['a slab', (words) => createSlab(words, SLAB)],
-  ['a block heap', (words) =>
-    createBlockHeap(words, { segments: 1, threads: 1, control: 0, data: 0 }).thread(0)],
+  ['a block heap', (words) => createBlockHeap(words, HEAP).thread(0)],
 ])('%s is refused where it does not fit', (what, make) => {
   expect(() => make(wordsOf(64)))
     .toThrow(new RegExp(`^${what} ends at word \\d+, the limit is 64`));
@@ -86,4 +86,18 @@ test.each<readonly [string, (words: Int32Array, text: never) => unknown]>([
   ['the data of a slab', (words, data) => createSlab(words, { classes, control: 0, data })],
 ])('%s is no text, to which numbers would be appended', (_what, make) => {
   expect(() => make(wordsOf(2 ** 18), '8192' as never)).toThrow(coded('MEMORY_OPTION_INVALID'));
+});
+
+test.each([{ control: 0 }, { data: -16 }, { control: HEAP.control + 1 }, { threads: 1.5 }])(
+  'a heap is not laid out with %o', (wrong) => {
+    expect(() => createBlockHeap(wordsOf(2 * HEAP_END), { ...HEAP, ...wrong }))
+      .toThrow(coded('MEMORY_OPTION_INVALID'));
+  });
+
+test.each([0, -16, HEAP_END + 1])('the owners of buffers are not kept at word %i', (control) => {
+  const words = wordsOf(2 * HEAP_END);
+  const heap = createBlockHeap(words, HEAP);
+  const layout = { heap, threads: 1, leases: 1, control };
+  expect(() => createBuffers(words, layout).thread(0, heap.thread(0)))
+    .toThrow(coded('MEMORY_OPTION_INVALID'));
 });

@@ -101,3 +101,9 @@ test.each([0, -16, HEAP_END + 1])('the owners of buffers are not kept at word %i
   expect(() => createBuffers(words, layout).thread(0, heap.thread(0)))
     .toThrow(coded('MEMORY_OPTION_INVALID'));
 });
+
+test.each([0, 5, NaN])('a slab of four blocks has no block %d, whose words are others', (block) => {
+  const slab = createSlab(wordsOf(SLAB.data + 64), SLAB);
+  expect(() => slab.word(block)).toThrow(`${block} is no block of this slab`);
+  expect(() => slab.transfer(block, 1)).toThrow(`${block} is no block of this slab`);
+});

@@ -225,7 +225,8 @@ class Shelves implements Slab {
 
   private shelf(block: number): Shelf {
     const shelf: Shelf | undefined = this.shelves[block >>> SLOT_BITS];
-    if (shelf !== undefined) return shelf;
+    const slot = block & SLOT_MASK;
+    if (shelf !== undefined && slot > 0 && slot <= shelf.count) return shelf;
     throw new MemoryError('MEMORY_STALE_HANDLE', `${block} is no block of this slab`);
   }
 }

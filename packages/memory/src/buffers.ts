@@ -230,6 +230,7 @@ class BufferEnd implements BufferThread {
   }
 
   freeAll(owner: number): number {
+    checkOwner(owner);
     let count = 0;
     const { heap } = this.#memory;
     heap.eachLive(undefined, (block) => {
@@ -242,6 +243,7 @@ class BufferEnd implements BufferThread {
   }
 
   releaseAll(lessee: number): number {
+    checkOwner(lessee);
     const held = this.#memory.leases.heldBy(lessee);
     for (const lease of held) this.release(lease);
     return held.length;

@@ -107,3 +107,14 @@ test.each([0, 5, NaN])('a slab of four blocks has no block %d, whose words are o
   expect(() => slab.word(block)).toThrow(`${block} is no block of this slab`);
   expect(() => slab.transfer(block, 1)).toThrow(`${block} is no block of this slab`);
 });
+
+test.each([-1, 1.5, NaN])('nobody cleans up after %d, who cannot have had anything', (dead) => {
+  const words = wordsOf(2 * HEAP_END);
+  const heap = createBlockHeap(words, HEAP);
+  const end = createBuffers(words, { heap, threads: 1, leases: 1, control: HEAP_END })
+    .thread(0, heap.thread(0));
+  expect(() => end.freeAll(dead)).toThrow(coded('MEMORY_LIMIT'));
+  expect(() => end.releaseAll(dead)).toThrow(coded('MEMORY_LIMIT'));
+  const adopter = createSlab(wordsOf(SLAB.data + 64), SLAB).thread(0);
+  expect(() => adopter.adopt(dead, () => undefined)).toThrow(coded('MEMORY_LIMIT'));
+});

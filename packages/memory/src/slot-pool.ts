@@ -289,6 +289,7 @@ class ThreadEnd implements SlotPoolThread {
   }
 
   adopt(dead: number, inHand: (slot: number) => void): number {
+    requireThread(dead);
     const words = this.words;
     const isUnused = !this.hasRefilled && this.list[0] === 0;
     assert(isUnused || dead + 1 !== this.free, 'a successor adopts before it takes or gives');

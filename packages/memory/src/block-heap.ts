@@ -83,7 +83,7 @@ export interface BlockHeap {
   word(block: number): number;
   /** Segments that some thread owns. */
   ownedSegments(): number;
-  /** The error for an allocation that returned 0: MEMORY_LIMIT or MEMORY_EXHAUSTED. */
+  /** The error for an allocation that returned 0: MEMORY_EXHAUSTED unless the size is at fault. */
   refusal(sizeBytes: number): MemoryError;
 }
 
@@ -169,6 +169,10 @@ export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): Blo
       return owned;
     },
     refusal(sizeBytes: number): MemoryError {
+      if (!(sizeBytes >= 0)) {
+        return new MemoryError('MEMORY_OPTION_INVALID',
+          `a block of ${sizeBytes} bytes was asked for, must be a number from 0`);
+      }
       if (sizeBytes > BLOCK_BYTES_MAX) {
         return new MemoryError('MEMORY_LIMIT',
           `a block of ${sizeBytes} bytes was asked for, the limit is ${BLOCK_BYTES_MAX}`);

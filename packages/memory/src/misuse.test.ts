@@ -118,3 +118,9 @@ test.each([-1, 1.5, NaN])('nobody cleans up after %d, who cannot have had anythi
   const adopter = createSlab(wordsOf(SLAB.data + 64), SLAB).thread(0);
   expect(() => adopter.adopt(dead, () => undefined)).toThrow(coded('MEMORY_LIMIT'));
 });
+
+test.each([-1, NaN])('an empty heap does not say that it has no room for %d bytes', (sizeBytes) => {
+  const heap = createBlockHeap(wordsOf(HEAP_END), HEAP);
+  expect(heap.thread(0).allocate(sizeBytes)).toBe(0);
+  expect(heap.refusal(sizeBytes)).toEqual(coded('MEMORY_OPTION_INVALID'));
+});

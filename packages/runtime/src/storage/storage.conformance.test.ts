@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 
 import type { Storage } from '../contract.js';
 import { storageConformance } from '../testing/storage.js';
-import type { StorageSubject } from '../testing/storage.js';
+import type { StorageSubject } from '../testing/storage-scene.js';
 import { nodeFiles } from './files.js';
 import { memoryStorage } from './memory-storage.js';
 import type { Processes } from './node-lock.js';

@@ -6,7 +6,7 @@ export type { HostParts, SimulatedHostOptions } from './simulated-host.js';
 export { SimulatedNetwork } from './simulated-network.js';
 export type { SimulatedNetworkOptions } from './simulated-network.js';
 export { storageConformance } from './storage.js';
-export type { StorageSubject, StorageSubjectLimits } from './storage.js';
+export type { StorageSubject, StorageSubjectLimits } from './storage-scene.js';
 export { transportConformance } from './transport.js';
 export type { ByteAccess, TransportSubject, TransportSubjectLimits } from './transport-scene.js';
 export { virtualTime } from './virtual-time.js';

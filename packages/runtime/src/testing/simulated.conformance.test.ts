@@ -5,7 +5,7 @@ import { seededRandom } from '../random.js';
 import { SimulatedDisk } from './simulated-disk.js';
 import { SimulatedNetwork } from './simulated-network.js';
 import { storageConformance } from './storage.js';
-import type { StorageSubject } from './storage.js';
+import type { StorageSubject } from './storage-scene.js';
 import { transportConformance } from './transport.js';
 import { virtualTime } from './virtual-time.js';
 

@@ -1,58 +1,16 @@
 /** What every implementation of `Storage` and `Log` must do, seen through the contract alone. */
 import assert from 'node:assert/strict';
 
-import type { Log, Storage } from '../contract.js';
+import type { Storage } from '../contract.js';
 import type { ConformanceCase } from './conformance.js';
+import { logCases } from './storage-logs.js';
+import { binary, bytes, LIMITS, text, withStorage } from './storage-scene.js';
+import type { StorageSubject } from './storage-scene.js';
 
-/** An implementation under test. */
-export interface StorageSubject {
-  /** An empty storage with these limits, in bytes. */
-  create(limits: StorageSubjectLimits): Promise<Storage>;
-  /** The same contents as a later process sees them; everything of `storage` is closed. */
-  reopen(storage: Storage): Promise<Storage>;
-  /** The same contents as another process sees them that runs at the same time. */
-  beside(storage: Storage): Promise<Storage>;
-  /** False for what lasts no longer than its process: then there is no later one. */
-  readonly outlivesProcess: boolean;
-}
-
-/** Limits that the kit asks for. */
-export interface StorageSubjectLimits {
-  readonly fileBytesMax: number;
-  readonly recordBytesMax: number;
-  readonly logBufferBytesMax: number;
-}
-
-const LIMITS: StorageSubjectLimits = {
-  fileBytesMax: 64, recordBytesMax: 32, logBufferBytesMax: 128,
-};
 const REFUSED_NAMES: readonly string[] = [
   '', '/', '/a', 'a/', 'a//b', '.', '..', '../a', 'a/../b', 'a/.b', '.a', 'a\\b', 'a b', 'ä', 'a\0',
   'C:a', 'n'.repeat(129),
 ];
-
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const text = (content: Uint8Array | undefined): string | undefined => (
-  content === undefined ? undefined : new TextDecoder().decode(content)
-);
-
-type Run = (storage: Storage, subject: StorageSubject) => Promise<void>;
-
-function withStorage(name: string, run: Run): ConformanceCase<StorageSubject> {
-  return { name, run: async (subject) => run(await subject.create(LIMITS), subject) };
-}
-
-async function contents(log: Log, from?: number): Promise<string[]> {
-  const records: string[] = [];
-  for await (const record of log.read(from)) {
-    records.push(`${record.index}:${text(record.bytes)}`);
-  }
-  return records;
-}
-
-function appendAll(log: Log, records: readonly string[]): number[] {
-  return records.map((record) => log.append(bytes(record)));
-}
 
 const fileCases: readonly ConformanceCase<StorageSubject>[] = [
   withStorage('STORAGE: a file that is not there reads as undefined', async (storage) => {
@@ -80,6 +38,29 @@ const fileCases: readonly ConformanceCase<StorageSubject>[] = [
     await storage.replace('a', bytes('content'));
     (await storage.read('a'))?.fill(0);
     assert.equal(text(await storage.read('a')), 'content');
+  }),
+  withStorage('STORAGE: any bytes are kept, and are the caller\'s again afterwards', async (
+    storage, subject,
+  ) => {
+    for (const method of ['replace', 'append'] as const) {
+      const given = binary();
+      await storage[method](method, given);
+      given.fill(7);
+      assert.deepEqual([...await storage.read(method) ?? []], [...binary()], method);
+    }
+    const later = await subject.reopen(storage);
+    assert.deepEqual([...await later.read('replace') ?? []], [...binary()]);
+  }),
+  withStorage('STORAGE: names are plain text to list and remove, not folders or patterns', async (
+    storage,
+  ) => {
+    const names = ['a-b', 'a.b', 'a/b', 'a_b', 'ab', 'abc', 'ba'];
+    for (const name of names) await storage.replace(name, bytes(name));
+    assert.deepEqual(await storage.list('a'), names.slice(0, -1));
+    assert.deepEqual(await storage.list('a_'), ['a_b']);
+    assert.deepEqual(await storage.list('a.'), ['a.b']);
+    await storage.remove('ab');
+    assert.deepEqual(await storage.list('ab'), ['abc']);
   }),
   withStorage('STORAGE: files survive the process', async (storage, subject) => {
     await storage.replace('a', bytes('content'));
@@ -197,6 +178,14 @@ const lockCases: readonly ConformanceCase<StorageSubject>[] = [
     const attempts = await Promise.all(everybody.map((one) => one.lock('a/lock')));
     assert.equal(attempts.filter(({ kind }) => kind === 'taken').length, 1);
   }),
+  withStorage('LOCK-1: locks of two names are two locks', async (storage) => {
+    const release = await take(storage);
+    const other = await storage.lock('a/other');
+    assert.equal(other.kind, 'taken');
+    if (other.kind === 'taken') await other.release();
+    await assertHeld(storage);
+    await release();
+  }),
   withStorage('LOCK-1: a release is one of its own lock, and twice is allowed', async (storage) => {
     const release = await take(storage);
     await release();
@@ -218,116 +207,6 @@ const lockCases: readonly ConformanceCase<StorageSubject>[] = [
     }),
     requires: ({ outlivesProcess }) => outlivesProcess,
   },
-];
-
-const logCases: readonly ConformanceCase<StorageSubject>[] = [
-  withStorage('LOG-1: synced records survive the process in order', async (storage, subject) => {
-    const log = await storage.openLog('log');
-    assert.deepEqual(appendAll(log, ['a', '', 'c']), [0, 1, 2]);
-    await log.sync();
-    appendAll(log, ['d']);
-    await log.close();
-    const later = await (await subject.reopen(storage)).openLog('log');
-    assert.equal(later.length, 4);
-    assert.deepEqual(await contents(later), ['0:a', '1:', '2:c', '3:d']);
-    assert.equal(later.append(bytes('e')), 4);
-    await later.close();
-  }),
-  withStorage('LOG-1: syncs that run at once all cover what was appended', async (storage) => {
-    const log = await storage.openLog('log');
-    appendAll(log, ['a']);
-    const syncs = [log.sync()];
-    appendAll(log, ['b', 'c']);
-    syncs.push(log.sync(), log.sync());
-    await Promise.all(syncs);
-    assert.deepEqual(await contents(log), ['0:a', '1:b', '2:c']);
-    await log.close();
-  }),
-  withStorage('LOG-3: append copies its bytes', async (storage) => {
-    const log = await storage.openLog('log');
-    const record = bytes('before');
-    log.append(record);
-    record.fill(0);
-    assert.deepEqual(await contents(log), ['0:before']);
-    await log.sync();
-    assert.deepEqual(await contents(log), ['0:before']);
-    await log.close();
-  }),
-  withStorage('LOG-3: read gives synced and other records from an index on', async (storage) => {
-    const log = await storage.openLog('log');
-    appendAll(log, ['a', 'b']);
-    await log.sync();
-    appendAll(log, ['c']);
-    assert.deepEqual(await contents(log, 1), ['1:b', '2:c']);
-    assert.deepEqual(await contents(log, 3), []);
-    assert.deepEqual(await contents(log, 9), []);
-    await log.close();
-  }),
-  withStorage('LOG: truncate drops records, synced or not', async (storage, subject) => {
-    const log = await storage.openLog('log');
-    appendAll(log, ['a', 'b', 'c']);
-    await log.sync();
-    appendAll(log, ['d', 'e']);
-    await log.truncate(4);
-    assert.deepEqual(await contents(log), ['0:a', '1:b', '2:c', '3:d']);
-    await log.truncate(1);
-    assert.equal(log.length, 1);
-    assert.equal(log.append(bytes('B')), 1);
-    await log.truncate(7);
-    assert.deepEqual(await contents(log), ['0:a', '1:B']);
-    await log.close();
-    const later = await (await subject.reopen(storage)).openLog('log');
-    assert.deepEqual(await contents(later), ['0:a', '1:B']);
-    await later.truncate(0);
-    assert.deepEqual(await contents(later), []);
-    await later.close();
-  }),
-  withStorage('LOG: a record over the limit is refused', async (storage) => {
-    const log = await storage.openLog('log');
-    const append = (size: number): number => log.append(new Uint8Array(size));
-    assert.equal(append(LIMITS.recordBytesMax), 0);
-    assert.throws(() => append(LIMITS.recordBytesMax + 1), { code: 'RUNTIME_STORAGE_LIMIT' });
-    assert.equal(log.length, 1);
-    await log.close();
-  }),
-  withStorage('LOG: what waits for a sync is bounded, and a sync makes room', async (storage) => {
-    const log = await storage.openLog('log');
-    const append = (): number => log.append(new Uint8Array(LIMITS.recordBytesMax));
-    assert.throws(() => {
-      for (let count = 0; count <= LIMITS.logBufferBytesMax; count += 1) append();
-    }, { code: 'RUNTIME_LOG_BUFFER_FULL' });
-    const taken = log.length;
-    assert.ok(taken >= 1 && taken <= LIMITS.logBufferBytesMax / LIMITS.recordBytesMax);
-    await log.sync();
-    assert.equal(append(), taken);
-    await log.close();
-  }),
-  withStorage('LOG: one writer at a time', async (storage) => {
-    const log = await storage.openLog('log');
-    const open = { code: 'RUNTIME_LOG_OPEN' };
-    await assert.rejects(storage.openLog('log'), open);
-    await assert.rejects(storage.replace('log', bytes('x')), open);
-    await assert.rejects(storage.remove('log'), open);
-    await log.close();
-    await (await storage.openLog('log')).close();
-    await storage.remove('log');
-    assert.deepEqual(await storage.list(''), []);
-  }),
-  withStorage('LOG: a file that is no log is refused', async (storage) => {
-    await storage.replace('file', bytes('this is a file and no log'));
-    await assert.rejects(storage.openLog('file'), { code: 'RUNTIME_LOG_CORRUPT' });
-    assert.equal(text(await storage.read('file')), 'this is a file and no log');
-  }),
-  withStorage('LOG: after close everything but close is refused', async (storage) => {
-    const log = await storage.openLog('log');
-    await log.close();
-    await log.close();
-    const closed = { code: 'RUNTIME_LOG_CLOSED' };
-    assert.throws(() => log.append(bytes('x')), closed);
-    await assert.rejects(log.sync(), closed);
-    await assert.rejects(log.truncate(0), closed);
-    await assert.rejects(contents(log), closed);
-  }),
 ];
 
 /** The conformance kit of `Storage` and its logs. */

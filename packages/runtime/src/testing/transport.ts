@@ -104,7 +104,63 @@ const frameCases: readonly ConformanceCase<TransportSubject>[] = [
   },
 ];
 
+const memoryCases: readonly ConformanceCase<TransportSubject>[] = [
+  withPair('TRANSPORT-1: parts of a buffer are frames, and stay as they arrived', async (
+    client, server,
+  ) => {
+    const kept: Uint8Array[] = [];
+    server.onFrame = (frame) => void kept.push(frame);
+    const memory = Uint8Array.of(1, 2, 3, 4);
+    for (const at of [1, 2]) {
+      client.connection.send(memory.subarray(at, at + 1));
+      await client.until(() => kept.length === at);
+    }
+    assert.deepEqual(kept.map((frame) => [...frame]), [[2], [3]]);
+  }),
+  withPair('TRANSPORT-1: bytes may be changed when bufferedBytes is 0', async (client, server) => {
+    const whole: boolean[] = [];
+    server.onFrame = (frame) => void whole.push(frame.every((byte) => byte === 7));
+    for (const length of [16, LIMITS.frameBytesMax]) {
+      const frame = new Uint8Array(length).fill(7);
+      client.connection.send(frame);
+      await client.until(() => client.connection.bufferedBytes === 0);
+      frame.fill(0);
+    }
+    await client.until(() => whole.length === 2);
+    assert.deepEqual(whole, [true, true]);
+  }),
+  withPair('TRANSPORT-1: a receiver need not have allocate', async (client, server) => {
+    Object.assign(server, { allocate: undefined });
+    client.send('large '.repeat(40_000));
+    await client.until(() => server.frames.length + server.closes.length > 0);
+    assert.equal(server.frames[0]?.length, 240_000);
+  }),
+  {
+    name: 'TRANSPORT-1: two connections of one transport to one listener are apart',
+    run: (subject) => setScene(subject, LIMITS, async ({ accepted, connect }) => {
+      const transport = subject.create(LIMITS);
+      const first = await connect(transport);
+      await first.until(() => accepted.length === 1);
+      const second = await connect(transport);
+      await first.until(() => accepted.length === 2);
+      first.send('first');
+      second.send('second');
+      await first.until(() => accepted.flatMap(({ frames }) => frames).length === 2);
+      assert.deepEqual(accepted.map(({ frames }) => frames), [['first'], ['second']]);
+      first.connection.close();
+      await accepted[0]?.closed();
+      accepted[1]?.send('still');
+      await second.until(() => second.frames.length + second.closes.length > 0);
+      assert.deepEqual(second.frames, ['still']);
+    }),
+  },
+];
+
 const limitCases: readonly ConformanceCase<TransportSubject>[] = [
+  {
+    name: 'TRANSPORT-2: a transport tells its limit',
+    run: (subject) => assert.equal(subject.create(LIMITS).frameBytesMax, LIMITS.frameBytesMax),
+  },
   withPair('TRANSPORT-2: a frame over the own limit is refused and the connection goes on', async (
     client, server,
   ) => {
@@ -144,6 +200,7 @@ const limitCases: readonly ConformanceCase<TransportSubject>[] = [
       // Kernel buffers take some frames at once; far more than they can take are sent.
       for (; taken < 1_000; taken += 1) client.connection.send(frame);
     }, { code: 'RUNTIME_SEND_BUFFER_FULL' });
+    assert.ok(client.connection.bufferedBytes > 0, 'what waits is counted');
     assert.ok(client.connection.bufferedBytes <= LIMITS.bufferedBytesMax);
     await client.until(() => server.frames.length === taken);
     await client.until(() => client.connection.bufferedBytes === 0);
@@ -167,6 +224,16 @@ const closeCases: readonly ConformanceCase<TransportSubject>[] = [
     assert.deepEqual(server.frames, ['one', 'two']);
     assert.deepEqual([client.closes.length, server.closes.length], [1, 1]);
   }),
+  ...['client', 'server'].map((who) => (
+    withPair(`TRANSPORT-3: close by the ${who} delivers a backlog`, async (client, server) => {
+      const [closer, other] = who === 'client' ? [client, server] : [server, client];
+      const sent = ['one', ...Array.from({ length: 7 }, (_, n) => `${n}`.repeat(100_000)), 'end'];
+      for (const text of sent) closer.send(text);
+      closer.connection.close();
+      assert.deepEqual([await other.closed(), await closer.closed()], [undefined, undefined]);
+      assert.deepEqual(other.frames.map(({ length }) => length), sent.map(({ length }) => length));
+    })
+  )),
   withPair('TRANSPORT-3: both ends may close at once', async (client, server) => {
     client.connection.close();
     server.connection.close();
@@ -200,6 +267,7 @@ const closeCases: readonly ConformanceCase<TransportSubject>[] = [
       client.send('first');
       await client.until(() => scene.accepted[0]?.frames.length === 1);
       assert.equal(scene.accepted.length, 1);
+      await client.until(() => scene.listener.refusals.full === 1);
       client.connection.close();
       await Promise.all([client.closed(), scene.accepted[0]?.closed()]);
       await scene.connect();
@@ -244,5 +312,5 @@ const addressCases: readonly ConformanceCase<TransportSubject>[] = [
 
 /** The conformance kit of `Transport`. */
 export const transportConformance: readonly ConformanceCase<TransportSubject>[] = [
-  ...frameCases, ...limitCases, ...closeCases, ...addressCases, ...strangerCases,
+  ...frameCases, ...memoryCases, ...limitCases, ...closeCases, ...addressCases, ...strangerCases,
 ];

@@ -87,6 +87,9 @@ class Member implements Consensus {
 
   async propose(command: Uint8Array): Promise<number> {
     this.#requireRunning();
+    if (!(command instanceof Uint8Array)) {
+      throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'the command is no Uint8Array');
+    }
     const index = this.#log.commands.push(Uint8Array.from(command));
     this.#log.wake();
     return index;

@@ -81,6 +81,27 @@ const commandCases: readonly ConformanceCase<ConsensusSubject>[] = [
     command.set(bytes('after!'));
     assert.deepEqual(await take(consensus, await index, 1), ['1:before']);
   }),
+  withConsensus('CONSENSUS-1: any bytes are a command, and stay as they were read', async (c) => {
+    // A part of a `Buffer`, whose `slice` makes no copy.
+    const given = Buffer.from([1, 255, 10, 0, 128, 2]).subarray(1, 5);
+    const first = c.propose(given);
+    given.fill(7);
+    await first;
+    await c.propose(given);
+    const kept: Uint8Array[] = [];
+    for await (const { command } of c.committed(1)) if (kept.push(command) === 2) break;
+    assert.deepEqual(kept.map((command) => [...command]), [[255, 10, 0, 128], [7, 7, 7, 7]]);
+  }),
+  withConsensus('CONSENSUS-1: equal commands are committed one by one, past ten', async (c) => {
+    const all = Array.from({ length: 12 }, (_, n) => n + 1);
+    const indices = await proposeAll(c, all.map(() => 'same'));
+    assert.deepEqual(indices.toSorted((a, b) => a - b), all);
+    assert.deepEqual(await take(c, 1, all.length), all.map((index) => `${index}:same`));
+  }),
+  withConsensus('CONSENSUS-1: what is no Uint8Array is refused and not committed', async (c) => {
+    await assert.rejects(c.propose('text' as never), { code: 'DISTRIBUTION_OPTION_INVALID' });
+    assert.equal(await c.propose(bytes('a')), 1);
+  }),
   withConsensus('CONSENSUS-1: an empty command is a command', async (consensus) => {
     assert.equal(await consensus.propose(new Uint8Array()), 1);
     assert.deepEqual(await take(consensus, 1, 1), ['1:']);
@@ -152,6 +173,14 @@ const leaseCases: readonly ConformanceCase<ConsensusSubject>[] = [
     third.catch(() => undefined); // it is refused at the end of the case
     assert.equal(await isSettled(consensus, third), false);
   }),
+  withConsensus('CONSENSUS-4: an earlier holder neither has nor frees the next one', async (c) => {
+    const first = await c.lease('singleton');
+    await first.release();
+    const second = await c.lease('singleton');
+    assert.deepEqual([first.isHeld(), first.validForMs()], [false, 0]);
+    await first.release();
+    assert.ok(second.isHeld(), 'the next holder still holds');
+  }),
   withConsensus('CONSENSUS-4: names do not wait for each other', async (consensus) => {
     const held = await Promise.all([consensus.lease('a'), consensus.lease('b')]);
     assert.deepEqual(held.map((lease) => lease.name), ['a', 'b']);
@@ -180,8 +209,25 @@ const memberCases: readonly ConformanceCase<ConsensusSubject>[] = [
       assert.equal(error.message.includes('\n'), false);
       return true;
     });
+    const removal = c.changeMembers({ remove: before[0] ?? '' });
+    await assert.rejects(removal, { code: 'DISTRIBUTION_JOIN_REFUSED' });
     assert.deepEqual(c.members(), before);
   }, (subject) => !subject.joins),
+  withConsensus('CLUSTER-C7: a member is one from its addition to its removal', async (c) => {
+    await c.changeMembers({ add: 'stranger' });
+    await c.read();
+    assert.ok(c.members().includes('stranger'), `${c.members()} after the addition`);
+    await c.changeMembers({ remove: 'stranger' });
+    await c.read();
+    assert.ok(!c.members().includes('stranger'), `${c.members()} after the removal`);
+  }, (subject) => subject.joins),
+  withConsensus('CONSENSUS-5: calls that are under way at stop are done or refused', async (c) => {
+    const calls = Promise.allSettled([c.propose(bytes('a')), c.read()]);
+    await c.stop();
+    for (const call of await calls) {
+      if (call.status === 'rejected') assert.equal(call.reason.code, 'DISTRIBUTION_STOPPED');
+    }
+  }),
   withConsensus('CLUSTER-C7: a founded group has a leader among its members', async (consensus) => {
     await consensus.read();
     const { leader } = consensus.status();

@@ -104,6 +104,49 @@ class Small extends Faulty {
   }
 }
 
+class Narrow extends Faulty {
+  override push(index: number): void {
+    super.push(index & 0xffff);
+  }
+}
+class Highest extends Faulty {
+  override pop(): number {
+    this.list.sort((a, b) => b - a);
+    return super.pop();
+  }
+}
+class Emptiest extends Faulty {
+  override pop(): number {
+    const { mailboxOf } = this.components;
+    this.list.sort((a, b) => mailboxOf(a) - mailboxOf(b));
+    return super.pop();
+  }
+}
+class NewLast extends Faulty {
+  readonly fresh: number[] = [];
+  override pushFirst(index: number): void {
+    this.fresh.push(index);
+  }
+  override pop(): number {
+    return super.pop() || (this.fresh.shift() ?? 0);
+  }
+}
+/** Whoever has had the fewest turns goes first, and a new actor has had none. */
+class FewestTurns extends Faulty {
+  readonly turns = new Int32Array(this.components.capacity);
+  override pushFirst(index: number): void {
+    this.turns[index] = 0;
+    this.push(index);
+  }
+  override pop(): number {
+    const { turns } = this;
+    this.list.sort((a, b) => (turns[a] ?? 0) - (turns[b] ?? 0));
+    const index = super.pop();
+    turns[index] = (turns[index] ?? 0) + 1;
+    return index;
+  }
+}
+
 async function failuresOf(subject: SchedulerSubject): Promise<string[]> {
   const failures: string[] = [];
   for (const one of schedulerConformance) {
@@ -130,6 +173,18 @@ describe('a seeded bug is caught', () => {
   ])('$bug.name breaks $rule', async ({ bug, rule }) => {
     const failures = await failuresOf(subjectOf((components) => new bug(components)));
     expect(failures).toContainEqual(expect.stringContaining(rule));
+  });
+
+  it.each([
+    { bug: Narrow, rule: 'more than 16 bits' },
+    { bug: Highest, rule: 'has the lowest index' },
+    { bug: Emptiest, rule: 'has the most mail' },
+    { bug: NewLast, rule: 'it is new' },
+    { bug: FewestTurns, rule: 'has run often' },
+  ])('$bug.name fails the case $rule', ({ bug, rule }) => {
+    const one = schedulerConformance.find(({ name }) => name.includes(rule));
+    expect(() => one?.run(subjectOf((components) => new bug(components))))
+      .toThrow(expect.objectContaining({ code: 'ERR_ASSERTION' }));
   });
 
   it('a favourite behaviour starves the others only where the kit is told of it', async () => {

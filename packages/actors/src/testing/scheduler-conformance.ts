@@ -116,6 +116,39 @@ function pairs(kinds: readonly ExportName[]): (readonly [ExportName, ExportName]
   return kinds.flatMap((victim) => kinds.map((hog) => [victim, hog] as const));
 }
 
+/** How a victim may differ from the others, besides its behaviour. */
+interface Victim {
+  readonly index: number;
+  readonly mail: number;
+  /** How often it has run before. */
+  readonly turns: number;
+  readonly comes: 'push' | 'pushFirst';
+  readonly othersCome: 'push' | 'pushFirst';
+}
+
+const PLAIN: Victim = { index: OTHERS + 1, mail: 1, turns: 0, comes: 'push', othersCome: 'push' };
+const VICTIMS: readonly (readonly [string, Victim])[] = [
+  ['has the lowest index', { ...PLAIN, index: 1 }],
+  ['has the most mail', { ...PLAIN, mail: FULL_MAILBOX }],
+  ['is new', { ...PLAIN, comes: 'pushFirst' }],
+  ['has run often and the others are new', { ...PLAIN, turns: 1_000, othersCome: 'pushFirst' }],
+];
+
+function runAmongOthers(subject: SchedulerSubject, victim: Victim): void {
+  const bench = open(subject, OTHERS + 2);
+  const { queue, time, mailboxes } = bench;
+  const { index, mail, turns, comes, othersCome } = victim;
+  mailboxes.set(index, mail);
+  for (let turn = 0; turn < turns; turn++) {
+    queue.push(index);
+    time.advance(POP_MS);
+    queue.pop();
+  }
+  queue[comes](index);
+  for (const other of range(1, OTHERS + 1)) if (other !== index) queue[othersCome](other);
+  untilRun(bench, index, (ran) => queue[othersCome](ran));
+}
+
 const HOPS = 12;
 const RUNNERS = 6;
 
@@ -186,6 +219,15 @@ export const schedulerConformance: readonly ConformanceCase<SchedulerSubject>[] 
     },
   })),
   {
+    name: 'SCHEDULING-1: an index may have more than 16 bits',
+    run(subject) {
+      const { queue } = open(subject, 2 ** 17);
+      const all = [1, 2 ** 16, 2 ** 16 + 1, 2 ** 17 - 1];
+      for (const index of all) queue[index % 2 === 0 ? 'pushFirst' : 'push'](index);
+      assert.deepEqual(sorted(drain(queue)), all);
+    },
+  },
+  {
     name: 'SCHEDULING-1: a few actors that run over and over stay the same few',
     run(subject) {
       const { queue, time } = open(subject, 8);
@@ -239,6 +281,10 @@ export const schedulerConformance: readonly ConformanceCase<SchedulerSubject>[] 
       }
     },
   },
+  ...VICTIMS.map(([what, victim]) => ({
+    name: `SCHEDULING-2: who waits runs, though it ${what}`,
+    run: (subject: SchedulerSubject): void => runAmongOthers(subject, victim),
+  })),
   {
     name: 'SCHEDULING-1, ACTORS-S2: a system of two workers that share loses no message',
     async run({ scheduler }) {

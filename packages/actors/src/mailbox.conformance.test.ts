@@ -279,6 +279,22 @@ class KeepsOldMail extends ListMailbox {
     return back;
   }
 }
+class Sorts extends ListMailbox {
+  override take(): number | undefined {
+    this.list.sort((a, b) => a - b);
+    return super.take();
+  }
+}
+class OneSize extends ListMailbox {
+  override readonly capacity = 16;
+}
+class ClosesOnlyWithMail extends ListMailbox {
+  override close(): readonly number[] {
+    const back = super.close();
+    this.closed = back.length > 0;
+    return back;
+  }
+}
 
 const subjectOf = (Kind: new (capacity: number) => ListMailbox): MailboxSubject => ({
   closes: true,
@@ -312,6 +328,9 @@ it.each([
   { bug: ForgetsAtClose, rule: 'MAIL-3, -4' },
   { bug: StaysOpen, rule: 'MAIL-3, -4' },
   { bug: KeepsOldMail, rule: 'MAIL-4: opened' },
+  { bug: Sorts, rule: 'MAIL-1, -3: neither' },
+  { bug: OneSize, rule: 'MAIL-2: the room is' },
+  { bug: ClosesOnlyWithMail, rule: 'MAIL-4: closed while empty' },
 ])('the seeded bug $bug.name breaks $rule', ({ bug, rule }) => {
   expect(failuresOf(subjectOf(bug))).toContainEqual(expect.stringContaining(rule));
 });

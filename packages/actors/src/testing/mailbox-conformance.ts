@@ -136,6 +136,26 @@ export const mailboxConformance: readonly ConformanceCase<MailboxSubject>[] = Ob
     },
   })),
   {
+    name: 'MAIL-1, -3: neither order nor number of messages depends on what they say',
+    run(subject) {
+      const mailbox = open(subject);
+      const sent = [5, 5, 0, 9, 5, 1];
+      for (const value of sent) assert.ok(mailbox.send(1, value));
+      assert.deepEqual(sent.map(() => mailbox.take()), sent);
+    },
+  },
+  {
+    name: 'MAIL-2: the room is the capacity that it was made with',
+    run({ create }) {
+      const capacity = 4 * CAPACITY;
+      const mailbox = create(capacity, ENDS);
+      for (let n = 0; n <= capacity; n++) {
+        const end = n < capacity / 2 ? 1 : 0;
+        assert.equal(mailbox.send(end, n), n < capacity, `end ${end} sends while ${n} wait`);
+      }
+    },
+  },
+  {
     name: 'MAIL-2: the owner alone can fill it, again and again',
     run(subject) {
       const mailbox = open(subject);
@@ -206,6 +226,22 @@ export const mailboxConformance: readonly ConformanceCase<MailboxSubject>[] = Ob
       assert.equal(mailbox.take(), undefined);
       assert.equal(fill(account, 2), CAPACITY);
       account.drain();
+    },
+  },
+  {
+    name: 'MAIL-4: closed while empty and opened, again and again, it is the same to all ends',
+    requires: ({ closes }) => closes,
+    run(subject) {
+      const mailbox = closable(subject);
+      for (let owner = 0; owner < ENDS; owner++) {
+        assert.deepEqual(mailbox.close(), []);
+        for (let end = 0; end < ENDS; end++) assert.equal(mailbox.send(end, 7), false);
+        mailbox.reopen(owner);
+        const account = new Account(mailbox);
+        assert.equal(fill(account, (owner + 1) % ENDS) + fill(account, owner), CAPACITY);
+        account.drain();
+        mailbox.endTurn();
+      }
     },
   },
 ]);

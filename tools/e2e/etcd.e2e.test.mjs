@@ -66,6 +66,10 @@ describe.skipIf(isAbsent)('etcd()', () => {
     create: () => etcd({
       id: 'a', endpoints: servers.endpoints, founders: ['a'], prefix: newPrefix(), clock, timers,
     }),
+    createGroup: () => {
+      const options = { founders: ['a', 'b', 'c'], prefix: newPrefix() };
+      return Promise.all(options.founders.map((id) => node(id, options)));
+    },
   };
   it.for(consensusConformance)('$name', async ({ requires, run }, { skip }) => {
     skip(requires?.(subject) === false, 'members can join');

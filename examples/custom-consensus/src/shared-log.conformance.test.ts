@@ -2,7 +2,16 @@ import { consensusConformance } from '@ganglion/distribution/testing';
 import { describe, expect, it } from 'vitest';
 import { memberOf, SharedLog } from './shared-log.js';
 
-const subject = { joins: true, create: async () => memberOf(new SharedLog(['a', 'b'])) };
+const IDS = ['a', 'b', 'c'];
+
+const subject = {
+  joins: true,
+  create: async () => memberOf(new SharedLog(IDS)),
+  createGroup: async () => {
+    const log = new SharedLog(IDS);
+    return IDS.map(() => memberOf(log));
+  },
+};
 
 describe('a shared log is a consensus', () => {
   it.for(consensusConformance)('$name', async ({ requires, run }, { skip }) => {

@@ -105,7 +105,8 @@ class Member implements Consensus {
         if (this.#isStopped) return;
         await this.#log.changed();
       }
-      yield { index, command: this.#log.commands[index - 1] as Uint8Array }; // it is there
+      const kept = this.#log.commands[index - 1] as Uint8Array; // it is there
+      yield { index, command: kept.slice() };
     }
   }
 

@@ -132,7 +132,7 @@ export type MemberChange = { readonly add: string } | { readonly remove: string 
  * CONSENSUS-4: of two holders of one lease name the later has the higher epoch, and both never hold
  *   it at once.
  * CONSENSUS-5: after `stop`, `propose`, `read`, `lease` and `changeMembers` reject with
- *   DISTRIBUTION_STOPPED, as do those that wait.
+ *   DISTRIBUTION_STOPPED, as do those that wait, and no lease of this node is held.
  */
 export interface Consensus {
   readonly name: string;
@@ -144,7 +144,8 @@ export interface Consensus {
   propose(command: Uint8Array): Promise<number>;
   read(): Promise<void>;
   /**
-   * As with any async generator, `return` waits for a `next` that is under way; `stop` ends that.
+   * The reader owns the bytes. As with any async generator, `return` waits for a `next` that is
+   * under way; `stop` ends that.
    * @throws DistributionError DISTRIBUTION_COMPACTED while iterating, if the next command to yield
    *   is older than what is retained. A reader that waits gets all of a burst that is larger.
    */

@@ -4,7 +4,7 @@ import { memoryStorage } from '@ganglion/runtime';
 
 import { topic } from '../cluster/topic.js';
 import { consensusConformance } from '../testing/consensus.js';
-import type { ConsensusSubject } from '../testing/consensus.js';
+import type { ConsensusSubject } from '../testing/consensus-scene.js';
 import { single } from './single.js';
 
 const subjects: readonly [string, ConsensusSubject][] = [

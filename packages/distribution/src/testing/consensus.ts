@@ -1,18 +1,12 @@
 /** What every implementation of `Consensus` must do, seen through the contract alone. */
 import assert from 'node:assert/strict';
-import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 
 import type { ConformanceCase } from '@ganglion/runtime/testing';
 
-import type { Committed, Consensus } from '../contract.js';
-
-/** An implementation under test. */
-export interface ConsensusSubject {
-  /** A fresh consensus that has committed nothing; the case stops it. */
-  create(): Promise<Consensus>;
-  /** Whether members can be added; otherwise they must be refused. */
-  readonly joins: boolean;
-}
+import type { Consensus } from '../contract.js';
+import { groupCases } from './consensus-group.js';
+import { bytes, isSettled, proposeAll, take } from './consensus-scene.js';
+import type { ConsensusSubject } from './consensus-scene.js';
 
 /** A case with a consensus that is stopped at its end. */
 function withConsensus(
@@ -32,33 +26,6 @@ function withConsensus(
       }
     },
   };
-}
-
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const text = ({ index, command }: Committed): string => (
-  `${index}:${new TextDecoder().decode(command)}`
-);
-
-async function take(consensus: Consensus, from: number, count: number): Promise<string[]> {
-  const taken: string[] = [];
-  for await (const committed of consensus.committed(from)) {
-    taken.push(text(committed));
-    if (taken.length === count) break;
-  }
-  return taken;
-}
-
-async function proposeAll(consensus: Consensus, commands: readonly string[]): Promise<number[]> {
-  return Promise.all(commands.map((command) => consensus.propose(bytes(command))));
-}
-
-/** Whether it is settled once all that was asked for before it has taken effect. */
-async function isSettled(consensus: Consensus, promise: Promise<unknown>): Promise<boolean> {
-  await (await consensus.lease('later')).release();
-  await consensus.read();
-  const pending = Symbol('pending');
-  const turn = eventLoopTurn(pending);
-  return await Promise.race([promise.catch(() => undefined), turn]) !== pending;
 }
 
 const refusals: readonly [string, (consensus: Consensus) => Promise<unknown>][] = [
@@ -91,6 +58,14 @@ const commandCases: readonly ConformanceCase<ConsensusSubject>[] = [
     const kept: Uint8Array[] = [];
     for await (const { command } of c.committed(1)) if (kept.push(command) === 2) break;
     assert.deepEqual(kept.map((command) => [...command]), [[255, 10, 0, 128], [7, 7, 7, 7]]);
+  }),
+  withConsensus('CONSENSUS-2: a reader owns the bytes that it gets', async (consensus) => {
+    await consensus.propose(bytes('a'));
+    for await (const { command } of consensus.committed(1)) {
+      command.fill(0);
+      break;
+    }
+    assert.deepEqual(await take(consensus, 1, 1), ['1:a']);
   }),
   withConsensus('CONSENSUS-1: equal commands are committed one by one, past ten', async (c) => {
     const all = Array.from({ length: 12 }, (_, n) => n + 1);
@@ -228,6 +203,11 @@ const memberCases: readonly ConformanceCase<ConsensusSubject>[] = [
       if (call.status === 'rejected') assert.equal(call.reason.code, 'DISTRIBUTION_STOPPED');
     }
   }),
+  withConsensus('CONSENSUS-5: who has stopped holds no lease', async (consensus) => {
+    const lease = await consensus.lease('singleton');
+    await consensus.stop();
+    assert.deepEqual([lease.isHeld(), lease.validForMs()], [false, 0]);
+  }),
   withConsensus('CLUSTER-C7: a founded group has a leader among its members', async (consensus) => {
     await consensus.read();
     const { leader } = consensus.status();
@@ -247,5 +227,5 @@ const memberCases: readonly ConformanceCase<ConsensusSubject>[] = [
 
 /** The conformance kit of `Consensus`. */
 export const consensusConformance: readonly ConformanceCase<ConsensusSubject>[] = [
-  ...commandCases, ...leaseCases, ...memberCases,
+  ...commandCases, ...leaseCases, ...memberCases, ...groupCases,
 ];

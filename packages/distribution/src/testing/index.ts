@@ -6,7 +6,7 @@ export type {
   ClusterProgram, ProgramMaker, SimulatedMember, SimulationScene,
 } from './cluster-program.js';
 export { consensusConformance } from './consensus.js';
-export type { ConsensusSubject } from './consensus.js';
+export type { ConsensusSubject } from './consensus-scene.js';
 export { detectorConformance } from './detector.js';
 export type { DetectorSubject } from './detector.js';
 export { simulateGroup } from './group-simulation.js';

@@ -78,7 +78,10 @@ export interface Log {
   append(bytes: Uint8Array): number;
   /** Resolves when every record appended before the call is on stable storage. */
   sync(): Promise<void>;
-  /** Reads the records that there are, synced or not, in order from `from` (default 0). */
+  /**
+   * Reads the records that there are, synced or not, in order from `from` (default 0). The caller
+   * owns their bytes.
+   */
   read(from?: number): AsyncIterable<LogRecord>;
   /** Drops every record with an index ≥ `length`, durably. */
   truncate(length: number): Promise<void>;

@@ -4,6 +4,8 @@ import { describe, expect, it } from 'vitest';
 
 import type { Log, Random, Storage } from '../contract.js';
 import { seededRandom } from '../random.js';
+import { crashCases } from '../testing/storage-crashes.js';
+import type { StorageSubject } from '../testing/storage-scene.js';
 import { directFile } from './direct-file.js';
 import type { Files, OpenMode } from './files.js';
 import type { OpenFile } from './open-file.js';
@@ -430,5 +432,69 @@ describe('a crash at any call', () => {
     await log.close();
     disk.restart(seededRandom(1));
     await (await storage.openLog('log')).close();
+  });
+});
+
+/** One disk at a time. @param spoil gives each disk a fault */
+function subjectOn(isDirect: boolean, spoil?: (disk: ForgetfulDisk) => void): StorageSubject {
+  const random = seededRandom(1);
+  let disk = new ForgetfulDisk();
+  const open = async (): Promise<Storage> => storageOn(disk, { root: '/root' });
+  return {
+    outlivesProcess: true,
+    create: () => {
+      disk = new ForgetfulDisk({ isDirect });
+      spoil?.(disk);
+      return open();
+    },
+    crash: () => {
+      disk.restart(random);
+      return open();
+    },
+    reopen: open,
+    beside: open,
+  };
+}
+
+async function failuresOf(subject: StorageSubject): Promise<string[]> {
+  const failures: string[] = [];
+  for (const { name, run } of crashCases) {
+    await Promise.resolve(run(subject)).catch(() => failures.push(name));
+  }
+  return failures;
+}
+
+describe('the crashes of the conformance kit', () => {
+  it.each([false, true])('leave what is promised (direct writes: %s)', async (isDirect) => {
+    expect(await failuresOf(subjectOn(isDirect))).toEqual([]);
+  });
+
+  it('find a disk whose folders are never synced', async () => {
+    const subject = subjectOn(false, (disk) => {
+      disk.syncFolder = async () => undefined;
+    });
+    expect(await failuresOf(subject)).toEqual(expect.arrayContaining(
+      crashCases.slice(0, -1).map(({ name }) => name)));
+  });
+
+  it('find logs that are never synced', async () => {
+    const subject = subjectOn(false, (disk) => {
+      const open = disk.open.bind(disk);
+      disk.open = async (path, mode) =>
+        ({ ...await open(path, mode), ...(mode === 'log' && { sync: async () => undefined }) });
+    });
+    expect(await failuresOf(subject))
+      .toEqual(crashCases.map(({ name }) => name).filter((name) => name.startsWith('LOG')));
+  });
+
+  it('find a removal that is not synced', async () => {
+    const subject = subjectOn(false, (disk) => {
+      const remove = disk.remove.bind(disk);
+      disk.remove = (path) => {
+        disk.syncFolder = async () => undefined;
+        return remove(path);
+      };
+    });
+    expect(await failuresOf(subject)).toEqual([crashCases.at(-1)?.name]);
   });
 });

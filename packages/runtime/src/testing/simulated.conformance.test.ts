@@ -69,13 +69,15 @@ describe('SimulatedDisk', () => {
     if (disk === undefined) throw new Error('the storage is not of this test');
     return disk;
   };
+  const crash = async (storage: Storage): Promise<Storage> => {
+    await diskOf(storage).crash();
+    return use(diskOf(storage));
+  };
   const subject: StorageSubject = {
     outlivesProcess: true,
     create: async (limits) => use(new SimulatedDisk({ ...parts, ...limits })),
-    reopen: async (storage) => {
-      await diskOf(storage).crash();
-      return use(diskOf(storage));
-    },
+    reopen: crash,
+    crash,
     beside: async (storage) => use(diskOf(storage)),
   };
   it.for(storageConformance)('$name', async ({ requires, run }, { skip }) => {

@@ -3,26 +3,14 @@ import assert from 'node:assert/strict';
 
 import type { Log, LogRecord } from '../contract.js';
 import type { ConformanceCase } from './conformance.js';
-import { binary, bytes, LIMITS, text, withStorage } from './storage-scene.js';
+import { appendAll, binary, bytes, contents, LIMITS, text, withStorage } from './storage-scene.js';
 import type { StorageSubject } from './storage-scene.js';
-
-async function contents(log: Log, from?: number): Promise<string[]> {
-  const records: string[] = [];
-  for await (const record of log.read(from)) {
-    records.push(`${record.index}:${text(record.bytes)}`);
-  }
-  return records;
-}
 
 /** Looks at no record before it has them all. */
 async function bytesOfAll(log: Log): Promise<number[][]> {
   const records: LogRecord[] = [];
   for await (const record of log.read()) records.push(record);
   return records.map((record) => [...record.bytes]);
-}
-
-function appendAll(log: Log, records: readonly string[]): number[] {
-  return records.map((record) => log.append(bytes(record)));
 }
 
 export const logCases: readonly ConformanceCase<StorageSubject>[] = [
@@ -71,6 +59,15 @@ export const logCases: readonly ConformanceCase<StorageSubject>[] = [
     const later = await (await subject.reopen(storage)).openLog('log');
     assert.deepEqual(await bytesOfAll(later), appended);
     await later.close();
+  }),
+  withStorage('LOG-3: a reader owns the bytes that it gets', async (storage) => {
+    const log = await storage.openLog('log');
+    appendAll(log, ['a']);
+    await log.sync();
+    appendAll(log, ['b']);
+    for await (const record of log.read()) record.bytes.fill(0);
+    assert.deepEqual(await contents(log), ['0:a', '1:b']);
+    await log.close();
   }),
   withStorage('LOG-3: read gives synced and other records from an index on', async (storage) => {
     const log = await storage.openLog('log');

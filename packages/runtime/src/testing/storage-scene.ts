@@ -1,5 +1,5 @@
 /** What the cases of the storage's conformance kit play in. */
-import type { Storage } from '../contract.js';
+import type { Log, Storage } from '../contract.js';
 import type { ConformanceCase } from './conformance.js';
 
 /** An implementation under test. */
@@ -8,6 +8,11 @@ export interface StorageSubject {
   create(limits: StorageSubjectLimits): Promise<Storage>;
   /** The same contents as a later process sees them; everything of `storage` is closed. */
   reopen(storage: Storage): Promise<Storage>;
+  /**
+   * The contents after a failure of the power, as the next process sees them; nothing of `storage`
+   * was closed, and none of its calls is under way. Without it nothing shows that a sync syncs.
+   */
+  crash?(storage: Storage): Promise<Storage>;
   /** The same contents as another process sees them that runs at the same time. */
   beside(storage: Storage): Promise<Storage>;
   /** False for what lasts no longer than its process: then there is no later one. */
@@ -38,3 +43,15 @@ export function withStorage(name: string, run: Run): ConformanceCase<StorageSubj
 
 /** No text, with line ends and a zero; a part of a `Buffer`, whose `slice` makes no copy. */
 export const binary = (): Uint8Array => Buffer.from([1, 255, 10, 0, 13, 128, 2]).subarray(1, 6);
+
+export async function contents(log: Log, from?: number): Promise<string[]> {
+  const records: string[] = [];
+  for await (const record of log.read(from)) {
+    records.push(`${record.index}:${text(record.bytes)}`);
+  }
+  return records;
+}
+
+export function appendAll(log: Log, records: readonly string[]): number[] {
+  return records.map((record) => log.append(bytes(record)));
+}

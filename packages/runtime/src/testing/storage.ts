@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 
 import type { Storage } from '../contract.js';
 import type { ConformanceCase } from './conformance.js';
+import { crashCases } from './storage-crashes.js';
 import { logCases } from './storage-logs.js';
 import { binary, bytes, LIMITS, text, withStorage } from './storage-scene.js';
 import type { StorageSubject } from './storage-scene.js';
@@ -211,5 +212,5 @@ const lockCases: readonly ConformanceCase<StorageSubject>[] = [
 
 /** The conformance kit of `Storage` and its logs. */
 export const storageConformance: readonly ConformanceCase<StorageSubject>[] = [
-  ...fileCases, ...appendCases, ...lockCases, ...logCases,
+  ...fileCases, ...appendCases, ...lockCases, ...logCases, ...crashCases,
 ];

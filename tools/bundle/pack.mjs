@@ -53,8 +53,15 @@ export function packBundle(root, { name, file, kernels }) {
   }
 }
 
+/** Those of Debian, conda and Homebrew leave libuv, OpenSSL or all of Node to shared libraries. */
+export function isStandaloneNode(variables = process.config.variables) {
+  return !Object.keys(variables).some((name) => name.startsWith('node_shared') && variables[name]);
+}
+
 /** This Node, without its symbols where there is a `strip`. */
 function copyNode(target) {
+  if (!isStandaloneNode())
+    throw new Error(`${process.execPath} needs shared libraries: use a Node from nodejs.org`);
   const node = join(target, 'bin', 'node');
   mkdirSync(dirname(node), { recursive: true });
   copyFileSync(process.execPath, node);

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { inRoot, root } from '../bootstrap/paths.mjs';
-import { packBundle } from '../bundle/pack.mjs';
+import { isStandaloneNode, packBundle } from '../bundle/pack.mjs';
 
-const isTarget = `${process.platform}-${process.arch}` === 'linux-x64';
+const canPack = `${process.platform}-${process.arch}` === 'linux-x64' && isStandaloneNode();
 
 const refusalOf = (...args) =>
   spawnSync(process.execPath, [inRoot('tools', 'bundle.mjs'), ...args], { encoding: 'utf8' });
 
-describe.skipIf(!isTarget)('a bundle in an empty folder, with an empty PATH', () => {
+describe.skipIf(!canPack)('a bundle in an empty folder, with an empty PATH', () => {
   let folder;
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'ganglion-bundle-'));
@@ -54,4 +54,12 @@ test('what it cannot make is refused in a sentence', () => {
   expect(refusalOf('--out', 'bundle.zip')).toMatchObject({
     status: 2, stderr: '--out bundle.zip must end with .tar.gz, .tar.xz, .tar\n',
   });
+});
+
+test.each([
+  [{ node_shared: false, node_shared_libuv: false, node_use_openssl: true }, true],
+  [{ node_shared: true }, false],
+  [{ node_shared: false, node_shared_openssl: true }, false],
+])('a Node built with %o is all that a bundle needs of it: %s', (variables, isEnough) => {
+  expect(isStandaloneNode(variables)).toBe(isEnough);
 });

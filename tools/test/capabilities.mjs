@@ -4,6 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { isAddonBuilt } from '../bootstrap/addon.mjs';
+import { isStandaloneNode } from '../bundle/pack.mjs';
 import { cpuFlags, libraryPath, namesIn } from '../doctor/system.mjs';
 
 const runs = (command, ...args) => spawnSync(command, args, { stdio: 'ignore' }).status === 0;
@@ -16,6 +17,7 @@ export const REMEDIES = Object.freeze({
   opencl: 'apt-get install ocl-icd-libopencl1 pocl-opencl-icd',
   openssl: 'apt-get install openssl',
   spirvTools: 'apt-get install spirv-tools',
+  standaloneNode: 'a Node from nodejs.org, which needs no shared libraries of its own',
   vulkan: 'apt-get install libvulkan1 mesa-vulkan-drivers',
   vulkanValidation: 'apt-get install vulkan-validationlayers',
 });
@@ -41,6 +43,7 @@ export function capabilities(root) {
     opencl: hasOpencl(),
     openssl: runs('openssl', 'version'),
     spirvTools: runs('spirv-val', '--version'),
+    standaloneNode: isStandaloneNode(),
     vulkan: hasVulkan(),
     vulkanValidation: vulkanFiles('explicit_layer.d').includes('VkLayer_khronos_validation.json'),
   };

@@ -25,6 +25,11 @@ describe('discovery', () => {
     const file = seedFile('nodes', async () => '# ours\ntcp://a:1 # the first\n\n  tcp://b:2\r\n');
     expect(await file.find()).toEqual(['tcp://a:1', 'tcp://b:2']);
   });
+
+  it('by a file leaves a login whole, so that errors can hide it', async () => {
+    const file = seedFile('nodes', async () => 'tcp://me:sec#ret@a:1\t# old');
+    expect(await file.find()).toEqual(['tcp://me:sec#ret@a:1']);
+  });
 });
 
 describe('the list of seeds', () => {

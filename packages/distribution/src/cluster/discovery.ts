@@ -61,7 +61,10 @@ export function dns(host: string, port: number, options: DnsOptions = {}): Disco
 /** Reads a file as text. */
 type ReadFile = (path: string) => Promise<string>;
 
-/** One address a line; what follows a `#` is a comment. The file may change at any time. */
+/**
+ * One address a line; a `#` that begins a word begins a comment, so that none cuts an address with
+ * a login in two. The file may change at any time.
+ */
 export function seedFile(
   path: string,
   read: ReadFile = (name) => readFile(name, 'utf8'),
@@ -69,7 +72,7 @@ export function seedFile(
   return {
     name: `the seeds in ${path}`,
     find: async () => (await read(path)).split('\n')
-      .map((line) => line.replace(/#.*/, '').trim())
+      .map((line) => line.replace(/(^|\s)#.*/, '').trim())
       .filter((line) => line !== ''),
   };
 }

@@ -1,7 +1,8 @@
 /**
  * `npm run simulate`: whole clusters in virtual time, one after the other, each from a seed that
  * repeats it: nodes, clients of a store in their log, and actor systems. The last line of each is
- * `seed N trace HASH violations N`. Exit status 1 when something did not hold.
+ * `seed N trace HASH violations N`. Exit status 1 when something did not hold; of several seeds
+ * those are then named once more, on standard error.
  */
 import { pathToFileURL } from 'node:url';
 import { inRoot } from './bootstrap/paths.mjs';
@@ -25,6 +26,7 @@ if (options.voters % 2 === 0) fail(`--voters is ${options.voters}, must be 1, 3,
 const module = inRoot('packages/actors/dist/testing/index.js');
 const { simulateActors } = await import(pathToFileURL(module).href);
 const { seeds, nodes, voters: votersMax, minutes } = options;
+const failed = [];
 for (let seed = options.seed; seed < options.seed + seeds; seed += 1) {
   const before = process.cpuUsage();
   const startMs = performance.now();
@@ -37,6 +39,7 @@ for (let seed = options.seed; seed < options.seed + seeds; seed += 1) {
   if (violations.length > 0) {
     const again = `--seed ${seed} --nodes ${nodes} --voters ${votersMax} --minutes ${minutes}`;
     process.stdout.write(`again: npm run simulate -- ${again}\n`);
+    failed.push(seed);
     process.exitCode = 1;
   }
   const all = Object.entries(counts).map(([name, count]) => `${count} ${name}`).join(', ');
@@ -46,3 +49,5 @@ for (let seed = options.seed; seed < options.seed + seeds; seed += 1) {
       `(${Math.round(virtualMs / cpuMs)} by the CPU time of all threads)\n` +
       `seed ${seed} trace ${trace} violations ${violations.length}\n`);
 }
+if (failed.length > 0 && seeds > 1)
+  process.stderr.write(`${failed.length} of ${seeds} seeds failed: ${failed.join(', ')}\n`);

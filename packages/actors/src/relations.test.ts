@@ -466,6 +466,13 @@ describe('links', () => {
       expect(used()).toBe(0);
     });
 
+  test.each<ExitRequest>(['normal', 'shutdown'])(
+    'unlike erlang:exit/2, an exit for reason %s is not trapped', async (reason) => {
+      const [one, other] = [plain(), watcher()];
+      await run(one, (self) => self.exit(other, reason));
+      expect([told(), other.alive]).toEqual([[`terminate ${reason}`], false]);
+    });
+
   test('erlang:process_flag(trap_exit): exited is told of each reason', async () => {
     const one = watcher();
     for (const reason of ['normal', 'shutdown', 'killed'] as const) {

@@ -5,9 +5,10 @@
  * COMMANDS-1: the commands on a supervisor of listed children are done one after the other, and
  *   none while its group is started or restarted. Those on a simpleOneForOne supervisor are done at
  *   once.
- * COMMANDS-2: OTP ends a command before it looks at an exit. Here exits do not wait, with the same
- *   outcome: a new child that fails in a group's restart fails its command alone, and whether the
- *   last significant child has ended is decided when the commands on the others are done.
+ * COMMANDS-2: OTP ends a command before it looks at an exit. Here exits do not wait, and leave the
+ *   same tree: a new child that fails in a group's restart fails its command alone, and whether the
+ *   last significant child has ended is decided when the commands on the others are done. Only the
+ *   answer differs: a start that such an exit ends has failed, where OTP would have said `ok`.
  */
 import { ActorsError } from '../errors.js';
 import type {

@@ -30,7 +30,10 @@ export interface AllocatorOptions {
 export interface AllocatorScope extends Allocator {
   /** Blocks allocated through the scope and not freed. */
   readonly blockCount: number;
-  /** Frees all of them; returns how many. */
+  /**
+   * Frees all of them; returns how many.
+   * @throws MemoryError MEMORY_STALE_HANDLE if one was freed past the scope; the others are freed
+   */
   freeAll(): number;
 }
 
@@ -216,7 +219,15 @@ export function createAllocatorScope(allocator: Allocator): AllocatorScope {
     },
     freeAll(): number {
       const count = blocks.size;
-      for (const block of blocks.values()) remove(block);
+      const errors: unknown[] = [];
+      for (const block of blocks.values()) {
+        try {
+          remove(block);
+        } catch (error) {
+          errors.push(error);
+        }
+      }
+      if (errors.length > 0) throw errors[0];
       return count;
     },
   });

@@ -1,12 +1,14 @@
 /** Calls that would harm memory which is not theirs: each is refused, and changes nothing. */
 import { struct } from '@ganglion/runtime/layout';
 import { expect, test } from 'vitest';
+import { createAllocator, createAllocatorScope } from './allocator.js';
 import { blockHeapWords, createBlockHeap } from './block-heap.js';
 import { BLOCK_BYTES_MAX } from './block-heap-thread.js';
 import { createBoundedArray } from './bounded-array.js';
 import { createBoundedQueue } from './bounded-queue.js';
 import { createBuffers } from './buffers.js';
 import { createCacheAlignedArray } from './cache-aligned-array.js';
+import { createHostArena } from './host-arena.js';
 import { createSlab, slabWords } from './slab.js';
 
 const classes = [{ sizeBytes: 64, count: 4 }];
@@ -123,4 +125,22 @@ test.each([-1, NaN])('an empty heap does not say that it has no room for %d byte
   const heap = createBlockHeap(wordsOf(HEAP_END), HEAP);
   expect(heap.thread(0).allocate(sizeBytes)).toBe(0);
   expect(heap.refusal(sizeBytes)).toEqual(coded('MEMORY_OPTION_INVALID'));
+});
+
+test.each([{ c: 1 }, { b: 0.5 }, { list: [1] }])('a write with %o changes no field', (wrong) => {
+  const Wide = struct(24, { a: 'i64', b: 'i64', list: ['i32', 2] });
+  const array = createBoundedArray(wordsOf(64), { struct: Wide, capacity: 1, word: 0 });
+  const element = { a: 1n, b: 2n, list: [3, 4] };
+  array.append(element);
+  expect(() => array.set(0, { a: 7n, ...wrong } as never)).toThrow(/field|integer/);
+  expect(array.get(0)).toEqual(element);
+});
+
+test('a scope frees the rest, though one of its blocks was freed past it', () => {
+  const allocator = createAllocator({ arena: createHostArena({ id: 1, sizeBytes: 65_536 }) });
+  const scope = createAllocatorScope(allocator);
+  const [first] = [scope.allocate(64), scope.allocate(64)];
+  allocator.free(first);
+  expect(() => scope.freeAll()).toThrow(coded('MEMORY_STALE_HANDLE'));
+  expect([scope.blockCount, scope.allocatedBytes, allocator.allocatedBytes]).toEqual([0, 0, 0]);
 });

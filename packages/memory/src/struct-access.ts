@@ -13,10 +13,13 @@ type ValueOf<F> = F extends readonly [infer K, number] ? readonly ValueOfKind<K>
 /** The plain value of an element. */
 export type ElementOf<F extends Record<string, Field>> = { readonly [P in keyof F]: ValueOf<F[P]> };
 
+type Scalar = number | bigint;
+
 interface Accessor {
   readonly bytes: number;
-  get(view: DataView, at: number): number | bigint;
-  set(view: DataView, at: number, value: number | bigint): void;
+  convert(value: Scalar): Scalar;
+  get(view: DataView, at: number): Scalar;
+  set(view: DataView, at: number, value: Scalar): void;
 }
 
 const LITTLE = new Uint8Array(new Uint16Array([1]).buffer)[0] === 1;
@@ -29,11 +32,13 @@ const ACCESSORS: Readonly<Record<FieldKind, Accessor>> = Object.freeze({
   f64: number(8, (v, at) => v.getFloat64(at, LITTLE), (v, at, x) => v.setFloat64(at, x, LITTLE)),
   i64: {
     bytes: 8,
+    convert: BigInt,
     get: (view, at) => view.getBigInt64(at, LITTLE),
     set: (view, at, value) => view.setBigInt64(at, BigInt(value), LITTLE),
   },
   u64: {
     bytes: 8,
+    convert: BigInt,
     get: (view, at) => view.getBigUint64(at, LITTLE),
     set: (view, at, value) => view.setBigUint64(at, BigInt(value), LITTLE),
   },
@@ -44,7 +49,7 @@ function number(
   get: (view: DataView, at: number) => number,
   set: (view: DataView, at: number, value: number) => void,
 ): Accessor {
-  return { bytes, get, set: (view, at, value) => set(view, at, Number(value)) };
+  return { bytes, convert: Number, get, set: (view, at, value) => set(view, at, Number(value)) };
 }
 
 /** A copy of the struct at byte `at`. */
@@ -58,13 +63,20 @@ export function readStruct<F extends Record<string, Field>>(
   return element as ElementOf<F>;
 }
 
-/** Writes the given fields. @throws AssertionError for a field that the struct has not. */
+/**
+ * Writes the given fields, or none.
+ * @throws AssertionError for a field that the struct has not, RangeError for a fraction in 64 bits
+ */
 export function writeStruct<F extends Record<string, Field>>(
   view: DataView, at: number, struct: Struct<F>, value: Partial<ElementOf<F>>,
 ): void {
-  for (const name of Object.keys(value)) {
+  const checked = Object.keys(value).map((name) => {
     assert.ok(Object.hasOwn(struct.fields, name), `${name} is a field of the struct`);
-    writeField(view, at + struct.offset[name], struct.fields[name], value[name]);
+    return { name, ...valuesOf(struct.fields[name], value[name]) };
+  });
+  for (const { name, accessor: { bytes, set }, values } of checked) {
+    const first = at + struct.offset[name];
+    for (const [index, one] of values.entries()) set(view, first + index * bytes, one);
   }
 }
 
@@ -74,13 +86,11 @@ function readField(view: DataView, at: number, field: Field): unknown {
   return Array.from({ length: field[1] }, (_, index) => get(view, at + index * bytes));
 }
 
-function writeField(view: DataView, at: number, field: Field, value: unknown): void {
-  if (typeof field === 'string') {
-    ACCESSORS[field].set(view, at, value as number | bigint); // typed by ElementOf
-    return;
-  }
-  const { bytes, set } = ACCESSORS[field[0]];
-  const values = value as readonly (number | bigint)[]; // typed by ElementOf
-  assert.equal(values.length, field[1], 'an array field is written whole');
-  for (const [index, one] of values.entries()) set(view, at + index * bytes, one);
+/** What a field will hold, so that its writing cannot fail. */
+function valuesOf(field: Field, value: unknown): { accessor: Accessor; values: readonly Scalar[] } {
+  const [kind, count] = typeof field === 'string' ? [field, 1] : field;
+  const given = (typeof field === 'string' ? [value] : value) as readonly Scalar[]; // by ElementOf
+  assert.equal(given.length, count, 'an array field is written whole');
+  const accessor = ACCESSORS[kind];
+  return { accessor, values: Array.from(given, (one) => accessor.convert(one)) };
 }

@@ -1,9 +1,12 @@
 /** The conformance kits of backends and devices, and what says what operations and kernels mean. */
 
 import { contractConformance } from './contract-conformance.js';
+import { cornerConformance } from './corner-conformance.js';
+import { hostConformance } from './host-conformance.js';
 import { operationConformance } from './operation-conformance.js';
 import { orderConformance } from './order-conformance.js';
 import { refusalConformance } from './refusal-conformance.js';
+import { roundingConformance } from './rounding-conformance.js';
 import type { BackendSubject, ConformanceCase } from './subject.js';
 
 export { collectivesConformance } from './collectives-conformance.js';
@@ -26,7 +29,10 @@ export type { BackendSubject, ConformanceCase } from './subject.js';
 /** What every backend passes; a case is skipped only for a capability that is not declared. */
 export const backendConformance: readonly ConformanceCase<BackendSubject>[] = Object.freeze([
   ...contractConformance,
+  ...hostConformance,
   ...refusalConformance,
   ...orderConformance,
+  ...roundingConformance,
   ...operationConformance,
+  ...cornerConformance,
 ]);

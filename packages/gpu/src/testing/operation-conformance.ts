@@ -1,37 +1,64 @@
 import { strict as assert } from 'node:assert';
-import type { DType, Op, Program, ValueId } from '../contract.js';
+import type { Backend, DType, NumberPromise, Op, Program, ValueId } from '../contract.js';
 import { counterRandom, counterUniform } from '../counter-random.js';
+import type { Inputs } from './guarded-run.js';
+import { runGuarded } from './guarded-run.js';
 import type { Filling, OperationCase } from './operation-cases.js';
 import { operationCases } from './operation-cases.js';
 import { runOracle } from './oracle/oracle.js';
 import type { BackendSubject, ConformanceCase } from './subject.js';
-import { keeps, runOnce } from './subject.js';
+import { keeps } from './subject.js';
+
+/** Room for a vector that is written whole where a part of it was meant. */
+const SPARE_BYTES = 16;
 
 /** Every operation case against the oracle (KERNELS-K4). */
 export const operationConformance: readonly ConformanceCase<BackendSubject>[] = operationCases.map(
   (operationCase, seed) => ({
     name: `KERNELS-K4: ${operationCase.name}`,
     requires: (subject) => {
-      const { capabilities } = subject.backend;
-      const { ops, values } = operationCase.program;
       const isSpecial = operationCase.filling === 'wide' || operationCase.filling === 'broken';
       if (isSpecial && !keeps('nonFinite', 'subnormal')(subject)) return false;
-      if (!keeps(...operationCase.needs ?? [])(subject)) return false;
-      return ops.every(({ kind }) => capabilities.ops.includes(kind)) &&
-        values.every(({ dtype }) => capabilities.dtypes.includes(dtype));
+      return runs(operationCase.program, ...operationCase.needs ?? [])(subject);
     },
     run: ({ backend }) => {
-      const { program } = operationCase;
-      const inputs = caseInputs(operationCase, seed);
-      const expected = runOracle(program, inputs);
-      for (const [id, found] of runOnce(backend, program, inputs)) {
-        const oracle = expected.get(id);
-        assert.ok(oracle !== undefined);
-        compare(`value ${id}`, found, oracle, operationCase.tolerance);
-      }
+      // Slots that just fit are tried too: those of no bytes, and of no whole word.
+      const spareBytes = counterRandom(seed) % 2 === 0 ? SPARE_BYTES : 0;
+      holdToOracle(backend, operationCase, [caseInputs(operationCase, seed)], spareBytes);
     },
   }),
 );
+
+/** Whether the subject declares the operations and dtypes of a program, and keeps `promises`. */
+export function runs(
+  { ops, values }: Program,
+  ...promises: readonly NumberPromise[]
+): (subject: BackendSubject) => boolean {
+  return (subject) => {
+    const { capabilities } = subject.backend;
+    return keeps(...promises)(subject) &&
+      ops.every(({ kind }) => capabilities.ops.includes(kind)) &&
+      values.every(({ dtype }) => capabilities.dtypes.includes(dtype));
+  };
+}
+
+/** Compares the outputs of each launch of one executable with the oracle's. */
+export function holdToOracle(
+  backend: Backend,
+  { program, tolerance }: Pick<OperationCase, 'program' | 'tolerance'>,
+  launches: readonly Inputs[],
+  spareBytes: number = SPARE_BYTES,
+): void {
+  const results = runGuarded(backend, program, launches, spareBytes);
+  launches.forEach((inputs, launch) => {
+    const expected = runOracle(program, inputs);
+    for (const [id, found] of results[launch] ?? []) {
+      const oracle = expected.get(id);
+      assert.ok(oracle !== undefined);
+      compare(`${launch === 0 ? '' : `launch ${launch}: `}value ${id}`, found, oracle, tolerance);
+    }
+  });
+}
 
 /** Fails at the first element outside the tolerance. NaN equals NaN, and −0 is not 0. */
 export function compare(
@@ -41,10 +68,11 @@ export function compare(
   tolerance: number,
 ): void {
   assert.equal(found.length, oracle.length, `${what}: ${found.length} elements`);
+  const isRounded = !(found instanceof Int32Array); // an i32 may have digits that f32 has not
   for (let i = 0; i < oracle.length; i += 1) {
     const x = found[i] ?? Number.NaN;
     const y = oracle[i] ?? Number.NaN;
-    if (Object.is(x, y) || Object.is(x, Math.fround(y))) continue;
+    if (Object.is(x, y) || (isRounded && Object.is(x, Math.fround(y)))) continue;
     const error = Math.abs(x - y);
     const message = `${what}[${i}] is ${x}, the oracle says ${y}: off by ${error}`;
     assert.ok(tolerance > 0 && error <= tolerance * (1 + Math.abs(y)), message);

@@ -12,7 +12,7 @@ import { keeps, runOnce } from './subject.js';
 
 type Case = ConformanceCase<BackendSubject>;
 
-function reals(seed: number, length: number): number[] {
+export function reals(seed: number, length: number): number[] {
   return Array.from({ length }, (_, i) => Math.fround(2 * counterUniform(seed, i) - 1));
 }
 
@@ -29,11 +29,11 @@ function f32(role: ValueSpec['role'], ...shape: readonly number[]): ValueSpec {
   return { role, shape, dtype: 'f32' };
 }
 
-function inputs(...elements: readonly ArrayLike<number>[]): Map<number, ArrayLike<number>> {
+export function inputs(...elements: readonly ArrayLike<number>[]): Map<number, ArrayLike<number>> {
   return new Map(elements.map((values, id) => [id, values]));
 }
 
-function outputOf(outputs: ReadonlyMap<number, Elements>, id: number): Elements {
+export function outputOf(outputs: ReadonlyMap<number, Elements>, id: number): Elements {
   const found = outputs.get(id);
   assert.ok(found !== undefined, `no output ${id}`);
   return found;
@@ -100,7 +100,7 @@ const shardSplit: Case = {
 };
 
 /** The order of NUMERICS-N2, written out. */
-function laneSum(elements: readonly number[]): number {
+export function laneSum(elements: readonly number[]): number {
   const lanes = Array.from({ length: 16 }, () => 0);
   elements.forEach((x, i) => {
     lanes[i % 16] = Math.fround((lanes[i % 16] ?? 0) + x);

@@ -155,7 +155,13 @@ export class Lives {
     const reason = exitOf(bits);
     Atomics.store(this.words, block + EXIT_REASON, reasonNumber(reason));
     this.thread.relations.exits.exited(this.idOf(block), this.exitOf(block, reason));
-    this.thread.mail.notices.report(index, Report.exited);
+    this.reportExit(index, Report.exited);
+  }
+
+  /** Its supervisor may act at once, so no successor is to repeat the signals (SUCCESSION-5). */
+  private reportExit(index: number, report: number): void {
+    this.thread.mail.notices.handledSignals();
+    this.thread.mail.notices.report(index, report);
   }
 
   /** Holds an actor until its handler ends. A generator takes its first steps now. */
@@ -282,7 +288,7 @@ export class Lives {
     this.thread.relations.exits.exited(this.idOf(block), exit);
     Atomics.store(words, block + PHASE, Phase.down);
     this.forget(block);
-    this.thread.mail.notices.report(index, report);
+    this.reportExit(index, report);
   }
 
   /** After the phase says that nothing runs: else a successor would let it go on. */

@@ -12,11 +12,13 @@
  * SUCCESSION-4: lost is at most what the dead thread was making or freeing: a block of the heap,
  *   an actor's index without an actor, a relation's record. The reply that it was sending comes
  *   (reply-in-doubt.ts).
+ * SUCCESSION-5: a signal has its effect once. A supervisor acts on an exit without waiting for the
+ *   successor, so a start or an exit that came again would be one of the next incarnation.
  */
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { settleDebts } from '../mail-account.js';
 import type { Mailboxes } from '../mailbox.js';
-import { BY_REFERENCE, Phase } from '../phases.js';
+import { BY_REFERENCE, EXITS, Phase, Signal } from '../phases.js';
 import type { WorkerDeath } from '../protocol.js';
 import { quiescence } from '../quiescence.js';
 import { isPushedTo, MARKED } from '../ready-mark.js';
@@ -218,12 +220,17 @@ export class Succession {
     this.#mail.release(slot);
   }
 
-  /** The signals that were being handled come again. */
+  /** The signals that were being handled come again, unless the phase shows them done. */
   #resignal(): void {
     const bits = this.#words[this.#at + own.takenSignals];
     if (bits === 0) return;
     const low = this.#words[this.#at + own.takenLow];
-    this.#mail.notices.signal(low, this.#words[this.#at + own.takenHigh], bits);
+    const isDown = Atomics.load(this.#words, this.#thread.blockOf(low) + word.phase) === Phase.down;
+    let done = 0;
+    if (!isDown) done = Signal.start;
+    // With a start they are still to fail it.
+    else if ((bits & Signal.start) === 0) done = EXITS;
+    this.#mail.notices.signal(low, this.#words[this.#at + own.takenHigh], bits & ~done);
     this.#mail.notices.handledSignals();
   }
 
@@ -283,10 +290,17 @@ export class Succession {
     if (words[block + plain.instance] !== 0 || words[block + plain.activation] !== 0)
       lives.abandon(index, 'workerLost', this.#lostText);
     else if (Atomics.load(words, block + word.phase) === Phase.starting)
-      lives.starts.start(index, block);
+      this.#startAgain(index, block);
     else this.#mail.reschedule(index, block);
     this.#thread.actorTimers.rearm(index);
     if (Atomics.load(words, block + word.ready) === MARKED) this.#mail.notices.forward(index);
+  }
+
+  /** By a signal, which is one with its spawner's if that still waits (SUCCESSION-5). */
+  #startAgain(index: number, block: number): void {
+    const words = this.#words;
+    this.#mail.notices.signal(words[block + word.idLow], words[block + word.idHigh], Signal.start);
+    this.#signalled.add(index);
   }
 
   #takeHanded(): void {

@@ -99,7 +99,7 @@ export interface Self<S, M> extends NameRegistry, Relating, SupervisorCaller, Ti
    * callback of a socket, that would be the next one: there use `exit(self.ref, 'normal')`.
    */
   stop(): void;
-  /** Sends an exit signal. */
+  /** Sends an exit signal; none to a later incarnation of this actor itself. */
   exit(target: ActorRef, reason: ExitRequest): void;
 }
 

@@ -71,6 +71,31 @@ test('LIVES-4: a handler of a killed incarnation does not link the next', async 
   expect(later).toThrow('an actor that ends takes no links');
 });
 
+test.each([
+  'runs', 'is to start',
+])('LIVES-4: a callback that ends its own actor spares the next incarnation, which %s', async (
+  when,
+) => {
+  const onClose: (() => void)[] = [];
+  const Listener = actor(import.meta.url, 'Listener', {
+    init: (self) => void onClose.push(() => self.exit(self.ref, 'normal')),
+    messages: {},
+    receive: {},
+  });
+  const system = steppedSystem({ behaviours: [Listener], workers: 1 });
+  const started = system.supervise('T', supervisor({ children: [child('one', Listener)] }));
+  await system.settle();
+  const listener = (await started).ref('one');
+  system.exit(listener, 'shutdown');
+  system.step(0);
+  system.ends.find(({ name }) => name === 'control')?.step();
+  if (when === 'runs') await system.settle();
+  onClose[0]();
+  await system.settle();
+  const restarts = system.events.filter(({ kind }) => kind === 'restart');
+  expect([restarts.length, listener.incarnation, listener.running]).toEqual([1, 2, true]);
+});
+
 test('exit refuses a reference of another system, and a reason that is none', async () => {
   const [system, another] = [0, 1].map(() => steppedSystem({ behaviours: [Cell], workers: 1 }));
   const [innocent, other, ender] = [0, 1, 2].map(() => system?.spawn(0, Cell));

@@ -21,7 +21,7 @@ import type { CalledSupervisor, HandlerCalls } from '../tree/calls.js';
 import type { LaterObject } from '../timer-messages.js';
 import type { Scheduling } from '../protocol.js';
 import { isForOtherNode, placementOf } from '../worker-threads.js';
-import { demonitor, exit, link, monitor, unlink } from './relating.js';
+import { demonitor, exit, link, monitor, requireRef, unlink } from './relating.js';
 import { asNative } from './turn-mark.js';
 
 /** What a worker gives to the actors on it. */
@@ -176,6 +176,9 @@ export class ActorSelf implements NameRegistry, Relating {
   }
 
   exit(target: ActorRef, reason: ExitRequest): void {
+    // A socket that `terminate` has closed may call back when the next incarnation runs (LIVES-4).
+    const { low, high } = requireRef(this.home.thread, target, 'exit');
+    if (low === this.low && high === this.high && this.isSucceeded()) return;
     exit(this.home.thread, target, reason);
   }
 
@@ -237,12 +240,13 @@ export class ActorSelf implements NameRegistry, Relating {
     if (this.isOver) throw new ActorsError('ACTORS_EXITED', `an actor that ends takes no ${what}`);
   }
 
-  /** True once a later incarnation starts or runs, whose links are not this one's (LIVES-4). */
+  /** True once its exit is complete: links and signals are a later incarnation's (LIVES-4). */
   private isSucceeded(): boolean {
     if (!this.isOver) return false;
     const { thread } = this.home;
     const phase = thread.words[thread.blockOf(this.low) + ActorBlock.word.phase];
-    return phase === Phase.starting || thread.incarnationOf(this.low, this.high) > this.endedIn;
+    if (phase === Phase.down || phase === Phase.starting) return true;
+    return thread.incarnationOf(this.low, this.high) > this.endedIn;
   }
 
   private expired(): never {

@@ -8,16 +8,17 @@ import { fieldsOpener } from './generated/senders.js';
 import type { Opener, OpenScope } from './generated/senders.js';
 import { ActorBlock, MessageSlot, ZeroCopyPayload } from './layouts.js';
 import { layoutMessage } from './message-layout.js';
-import { PayloadKind, payloadKind, TIMER_MESSAGE } from './phases.js';
+import { MAIN_THREAD, PayloadKind, payloadKind, TIMER_MESSAGE } from './phases.js';
 import { isReply, isValue } from './program.js';
 import type { Program } from './program.js';
 import type { ActorThread } from './thread.js';
 import { IN_BLOCK, nameBlock, writeValue } from './value-message.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
-const LOCAL_DEBT = ActorBlock.plain.localDebt;
+const { localDebt: LOCAL_DEBT, mailboxHead: HEAD } = ActorBlock.plain;
 const {
   message: MESSAGE,
+  next: NEXT,
   payloadBytes: PAYLOAD_BYTES,
   askThread: ASK_THREAD,
   replySlot: REPLY_SLOT,
@@ -137,8 +138,19 @@ export function markSlot(thread: ActorThread, slot: number, isTimer: boolean): v
 
 /** Takes the target from a message that waits: it is thrown away when its turn comes. */
 export function voidSlot(thread: ActorThread, slot: number): void {
+  thread.memory.slots.transfer(slot, thread.index);
   thread.words[thread.payloadWord(slot) - INLINE_WORD + TO_LOW] = 0;
   markSlot(thread, slot, false);
+}
+
+/** Gives such messages of an actor that is about to move to a thread that has no successor. */
+export function disownVoidSlots(thread: ActorThread, index: number): void {
+  const { words, memory } = thread;
+  for (let slot = words[thread.blockOf(index) + HEAD]; slot !== 0;) {
+    const at = thread.payloadWord(slot) - INLINE_WORD;
+    if (words[at + TO_LOW] === 0) memory.slots.transfer(slot, MAIN_THREAD);
+    slot = words[at + NEXT];
+  }
 }
 
 /**

@@ -10,7 +10,8 @@
  *   before it is put into the mailbox, and cleared when it was handled. A slot of a record that is
  *   queued and has no target (MAILBOX-6) was left so by a thread that died in between, and is due
  *   again; of an interval, at its next time.
- * TIMERS-6: a cancel is exact up to the handler: it takes the target from a slot that waits.
+ * TIMERS-6: a cancel is exact up to the handler: it takes the target from a slot that waits. No
+ *   worker but the actor's owner holds such a slot: its successor would free it (SURVEY-2).
  * TIMERS-7: timers are of one incarnation. They are dropped when it has ended, before the next one
  *   starts or the actor's mail is refused.
  */
@@ -25,7 +26,9 @@ import { TIMER_MAX_MS } from './limits.js';
 import { ActorRefObject } from './ref-object.js';
 import type { IdWords } from './spawn.js';
 import type { ActorThread } from './thread.js';
-import { deliver, laterClass, markSlot, sendCopy, voidSlot } from './timer-messages.js';
+import {
+  deliver, disownVoidSlots, laterClass, markSlot, sendCopy, voidSlot,
+} from './timer-messages.js';
 import type { LaterObject, TimerRequest } from './timer-messages.js';
 import { TimerRecords } from './timer-records.js';
 
@@ -131,6 +134,7 @@ export class ActorTimers {
   /** Ends the calls of an actor that this thread is about to hand over. */
   forget(index: number): void {
     for (const record of this.records.list(index)) this.uncall(record);
+    disownVoidSlots(this.thread, index);
   }
 
   /**

@@ -159,7 +159,8 @@ export interface IsolateDefinition<S, A, M extends Messages, V = unknown>
   /**
    * Runs when the actor ends or before it is restarted, except after `killed`. The exit is complete
    * when its promise settles; a supervisor waits for the child's `shutdownMs`, then kills. If that
-   * is 0, a child that exits by itself has 5,000 ms.
+   * is 0, a child that exits by itself has 5,000 ms. It needs a state: it does not run for an exit
+   * that cuts `init` or `restore` short.
    */
   readonly terminate?: (self: IsolateSelf<S, M>, reason: ExitReason) => void | Promise<void>;
   /**

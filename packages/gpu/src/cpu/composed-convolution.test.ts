@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { createAllocator, createHostArena } from '@ganglion/memory';
 import { describe, expect, it } from 'vitest';
 import type { Program } from '../contract.js';
@@ -109,7 +110,7 @@ describe.each(subjects)('NUMERICS-N1, -N4: %s', (_, options) => {
       expect(kindsOf(own?.program)).toEqual(expect.arrayContaining(['conv2d', 'shardConv2d']));
       expect(kindsOf(composed?.program)).not.toContain('conv2d');
       const [found, expected] = [own, composed].map((of) => run(of as Recorded, options()));
-      expect(found).toEqual(expected);
+      assert.deepEqual(found, expected); // `toEqual` takes longer than the convolutions
     }
   });
 });

@@ -77,6 +77,14 @@ function canonicalBits(elements: Elements): number[] {
   return bits.map((word, i) => (Number.isNaN(elements[i]) ? -1 : word));
 }
 
+/** By a case's program, or the seed of a random one: TypeScript takes longer than all levels. */
+const plainBits = new Map<Program | number, [number, number[]][]>();
+
+function plainBitsOf(key: Program | number, program: Program, inputs = inputsOf(program)): unknown {
+  if (!plainBits.has(key)) plainBits.set(key, bitsOf(program, undefined, inputs));
+  return plainBits.get(key);
+}
+
 const levels = kernels?.levels ?? ['native'];
 
 describe.each(levels)('NUMERICS-N2: %s gives the bits of TypeScript', (level) => {
@@ -85,7 +93,7 @@ describe.each(levels)('NUMERICS-N2: %s gives the bits of TypeScript', (level) =>
     found.forceLevel(level);
     const native = bitsOf(program, found);
     found.forceLevel(best ?? level);
-    expect(native).toEqual(bitsOf(program, undefined));
+    expect(native).toEqual(plainBitsOf(program, program));
     expect(native.length).toBeGreaterThan(0);
   });
 
@@ -97,7 +105,7 @@ describe.each(levels)('NUMERICS-N2: %s gives the bits of TypeScript', (level) =>
       found.forceLevel(level);
       const native = bitsOf(program, found, inputs);
       found.forceLevel(best ?? level);
-      expect(native, `seed ${seed}`).toEqual(bitsOf(program, undefined, inputs));
+      expect(native, `seed ${seed}`).toEqual(plainBitsOf(seed, program, inputs));
     }
   });
 });

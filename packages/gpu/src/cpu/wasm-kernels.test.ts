@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { createAllocator, createHostArena } from '@ganglion/memory';
 import { describe, expect, it } from 'vitest';
 import { counterUniform } from '../counter-random.js';
@@ -104,7 +105,7 @@ describe('the cpu backend without native kernels', () => {
     const backend = cpu()({ arenas: [arena], allocator });
     const [first, ...later] = Array.from({ length: Math.ceil(EMIT_AFTER / 30_000) + 2 }, () =>
       runOnce(backend, tape.program(), inputs));
-    for (const outputs of later) expect(outputs).toEqual(first);
+    for (const outputs of later) assert.deepEqual(outputs, first);
     backend.close();
     expect(allocator.allocatedBytes).toBe(0);
   });

@@ -14,8 +14,8 @@ describe.each(factories)('%s', (_name, factory) => {
 });
 
 it('the short kit has a case of every kind of operation', () => {
-  const kinds = operationCases.filter(({ name }) =>
-    shortKit().some((one) => one.name === `KERNELS-K4: ${name}`)).map(({ program }) =>
-    program.ops[0]?.kind);
+  const names = new Set(shortKit().map(({ name }) => name));
+  const kinds = operationCases.filter(({ name }) => names.has(`KERNELS-K4: ${name}`))
+    .map(({ program }) => program.ops[0]?.kind);
   expect(kinds.toSorted()).toEqual(OP_KINDS.toSorted());
 });

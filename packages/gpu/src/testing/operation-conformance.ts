@@ -74,8 +74,8 @@ export function compare(
     const y = oracle[i] ?? Number.NaN;
     if (Object.is(x, y) || (isRounded && Object.is(x, Math.fround(y)))) continue;
     const error = Math.abs(x - y);
-    const message = `${what}[${i}] is ${x}, the oracle says ${y}: off by ${error}`;
-    assert.ok(tolerance > 0 && error <= tolerance * (1 + Math.abs(y)), message);
+    if (tolerance > 0 && error <= tolerance * (1 + Math.abs(y))) continue;
+    assert.fail(`${what}[${i}] is ${x}, the oracle says ${y}: off by ${error}`);
   }
 }
 

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { createHostArena } from '@ganglion/memory';
 import { expect, test } from 'vitest';
 import { matrixOf, product } from '../cpu/plain-product.js';
@@ -36,7 +37,7 @@ test.each(cases)('(%i × %i) of k = %i has the bits of TypeScript', (m, n, k) =>
       a.byteOffset, 4 * left.row, 4 * left.column, b.byteOffset, 4 * right.row, 4 * right.column,
       out.byteOffset, m, n, k, SCRATCH,
     );
-    expect(out).toEqual(wanted);
+    assert.deepEqual(out, wanted); // `toEqual` takes longer than both products
     for (const guard of [0, first - GUARD, at + m * n]) {
       expect(floats.subarray(guard, guard + GUARD).every(Number.isNaN)).toBe(true);
     }

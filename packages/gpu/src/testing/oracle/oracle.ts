@@ -109,23 +109,35 @@ function matmul(program: Program, op: Op & { kind: 'matmul' }, read: Read): Floa
   const [aRows, aColumns] = matrixOf(program, op.a);
   const [, bColumns] = matrixOf(program, op.b);
   const k = op.transposeA ? aRows : aColumns;
-  const right = (p: number, j: number): number => {
+  const rows = vectors(m, k, (i, p) => at(a, op.transposeA ? p * aColumns + i : i * aColumns + p));
+  const columns = vectors(n, k, (j, p) => {
     if (op.packed === true) return at(b, packedAt(k, p, j));
-    return op.transposeB ? at(b, j * bColumns + p) : at(b, p * bColumns + j);
-  };
+    return at(b, op.transposeB ? j * bColumns + p : p * bColumns + j);
+  });
   const out = new Float64Array(m * n);
-  for (let i = 0; i < m; i += 1) {
-    for (let j = 0; j < n; j += 1) {
-      let sum = 0;
-      for (let p = 0; p < k; p += 1) {
-        const left = op.transposeA ? at(a, p * aColumns + i) : at(a, i * aColumns + p);
-        sum += left * right(p, j);
-      }
+  for (const [i, row] of rows.entries()) {
+    for (const [j, column] of columns.entries()) {
+      let sum = dot(row, column);
       if (op.bias !== undefined) sum += at(read(op.bias), j);
       out[i * n + j] = op.activation === 'relu' && sum < 0 ? 0 : sum;
     }
   }
   return out;
+}
+
+function vectors(
+  count: number,
+  length: number,
+  elementOf: (vector: number, index: number) => number,
+): Float64Array[] {
+  return Array.from({ length: count }, (_, vector) =>
+    new Float64Array(length).map((_zero, index) => elementOf(vector, index)));
+}
+
+function dot(x: Float64Array, y: Float64Array): number {
+  let sum = 0;
+  for (let p = 0; p < x.length; p += 1) sum += at(x, p) * at(y, p);
+  return sum;
 }
 
 /** Index of element (p, j) of a packed matrix of k rows. */

@@ -80,6 +80,11 @@ describe('a region', () => {
       expect.objectContaining({ code: 'MEMORY_OPTION_INVALID' }));
   });
 
+  it('refuses a buffer of the right size that no other thread would see', () => {
+    const memory = { buffer: new ArrayBuffer(createRegion(PLAN).buffer.byteLength) };
+    expect(() => attachRegion(PLAN, memory as never)).toThrow(/that has a shared buffer$/);
+  });
+
   it('refuses a buffer of another plan', () => {
     const memory = { buffer: new SharedArrayBuffer(64) };
     expect(() => attachRegion(PLAN, memory)).toThrow(expect.objectContaining({

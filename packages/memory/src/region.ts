@@ -149,9 +149,9 @@ export function createRegion<Name extends string>(plan: RegionPlan<Name>): Regio
 export function attachRegion<Name extends string>(
   plan: RegionPlan<Name>, memory: ArenaMemory,
 ): Region<Name> {
-  if (typeof memory?.buffer?.byteLength !== 'number') {
+  if (!(memory?.buffer instanceof SharedArrayBuffer)) {
     throw new MemoryError('MEMORY_OPTION_INVALID',
-      'a region is attached by its `memory`, an object that has a buffer');
+      'a region is attached by its `memory`, an object that has a shared buffer');
   }
   const { buffer } = memory;
   const { sizeBytes } = plan;

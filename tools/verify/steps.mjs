@@ -20,28 +20,11 @@ function absenceOfDawn() {
 }
 
 /** What is written by commands, which compare it. */
-const GENERATED = [
-  {
-    name: 'layouts',
-    command: node('tools/gen-layouts.mjs', '--check'),
-    fix: 'node tools/gen-layouts.mjs',
-  },
-  {
-    name: 'operations',
-    command: node('tools/gen-operations.mjs', '--check'),
-    fix: 'node tools/gen-operations.mjs',
-  },
-  {
-    name: 'devices',
-    command: node('tools/gen-devices.mjs', '--check'),
-    fix: 'node tools/gen-devices.mjs',
-  },
-  {
-    name: 'rules',
-    command: node('tools/gen-rules.mjs', '--check'),
-    fix: 'node tools/gen-rules.mjs',
-  },
-];
+const GENERATED = ['layouts', 'operations', 'devices', 'speed', 'rules'].map((name) => ({
+  name,
+  command: node(`tools/gen-${name}.mjs`, '--check'),
+  fix: `node tools/gen-${name}.mjs`,
+}));
 
 /** Real threads and processes that are killed for a while. */
 const UNDER_FAULTS = [

@@ -2,6 +2,8 @@ import type { Expiry, Session } from './group-state.js';
 
 /** When a session was last seen to be renewed. */
 interface Sign {
+  /** Each session of a node counts its renewals anew. */
+  readonly boot: number;
   readonly renewals: number;
   readonly sinceMs: number;
 }
@@ -31,8 +33,9 @@ export class LeaseWatch {
     const expired: Expiry[] = [];
     for (const { node, boot, renewals } of sessions) {
       const sign = this.#signs.get(node);
-      if (sign?.renewals !== renewals) this.#signs.set(node, { renewals, sinceMs: nowMs });
-      else if (nowMs >= sign.sinceMs + this.#limitMs) {
+      if (sign?.boot !== boot || sign.renewals !== renewals) {
+        this.#signs.set(node, { boot, renewals, sinceMs: nowMs });
+      } else if (nowMs >= sign.sinceMs + this.#limitMs) {
         this.#signs.delete(node);
         expired.push({ kind: 'expire', node, boot, renewals });
       }

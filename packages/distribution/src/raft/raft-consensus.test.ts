@@ -365,6 +365,22 @@ describe('CLUSTER-C6: leases', () => {
     expect((await pass(waiting)).epoch).toBeGreaterThan(lease.epoch);
   });
 
+  it('of a restarted member do not end for the silence of its earlier start', async () => {
+    const { members, group, leader, member, pass, time } = await founded(THREE);
+    const leading = await leader();
+    const holder = THREE.find((id) => id !== leading) ?? '';
+    // Each start writes as many entries as the last, at another moment between two ticks.
+    for (let ms = 0; ms < TICK_MS; ms += TICK_MS / 5) {
+      await members.stop(holder);
+      await time.run(2 * LEASE_MS + ms);
+      group.set(holder, await members.start(holder));
+      const lease = await pass(member(holder).lease('trainer'));
+      await time.run(4 * TICK_MS);
+      expect(lease.isHeld(), `${ms} ms`).toBe(true);
+      await pass(lease.release());
+    }
+  });
+
   it('are renewed together: a member that holds many writes no more than for one', async () => {
     const disk = new FailingStorage(seededRandom(1));
     const { member, pass, time } = await founded(['a'], { storage: await disk.restart() });

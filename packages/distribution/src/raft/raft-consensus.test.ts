@@ -381,6 +381,13 @@ describe('CLUSTER-C6: leases', () => {
     }
   });
 
+  it('are released though no more calls may wait', async () => {
+    const { member, pass } = await founded(['a'], { pendingMax: 2 });
+    const lease = await pass(member('a').lease('trainer'));
+    const calls = [member('a').lease('trainer'), member('a').propose(bytes('x')), lease.release()];
+    expect(await pass(Promise.all(calls))).toMatchObject([{ epoch: 2 }, 1, undefined]);
+  });
+
   it('are renewed together: a member that holds many writes no more than for one', async () => {
     const disk = new FailingStorage(seededRandom(1));
     const { member, pass, time } = await founded(['a'], { storage: await disk.restart() });

@@ -122,11 +122,11 @@ export class Submissions {
 
   /**
    * Gives the caller the epoch of a lease, or a number without meaning. There is always room for a
-   * renewal.
+   * renewal, and for giving a lease up: the session would else keep it for nobody.
    * @throws DistributionError DISTRIBUTION_PENDING_FULL
    */
   add(content: Content, caller: Caller): void {
-    if (content.kind !== 'renew') this.#requireRoom();
+    if (content.kind === 'acquire') this.#requireRoom();
     this.#closeBatch();
     this.#calls += 1;
     this.#issue(content, this.#options.clock.monotonicMs(), [caller]);

@@ -214,8 +214,11 @@ export class Link {
 
   #begin(frame: Uint8Array): boolean {
     const welcome = decodeWelcome(frame);
-    if (welcome === undefined || !this.#outbox.welcome(welcome)) return false;
-    this.#enter('open');
+    if (welcome === undefined) return false;
+    // What waits may be meant for the start before, which this node has yet to hear the end of.
+    if (!this.#options.admits(this.#to, welcome.session.boot)) this.#close();
+    else if (this.#outbox.welcome(welcome)) this.#enter('open');
+    else return false;
     return true;
   }
 

@@ -46,7 +46,8 @@ export interface LinksOptions {
    */
   readonly attachments?: AttachmentMemory;
   /**
-   * Whether a start of another node may send now; one that may not keeps its frames for later.
+   * Whether a start of another node may send now, and be sent to. If not, frames wait on both
+   * sides.
    * @default all may
    */
   readonly admits?: (id: string, boot: number) => boolean;

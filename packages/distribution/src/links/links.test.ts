@@ -192,6 +192,21 @@ describe('CLUSTER-C8: links()', () => {
     expect([told, a.bufferedBytes('b')]).toEqual([['a to b: 1'], 0]);
   });
 
+  it('keep what is for a node from a start of it that they do not admit yet', async () => {
+    const { told, start, pass } = linkScene();
+    let known = 1;
+    const a = await start('a', { admits: (_id, boot) => boot === known });
+    await start('b', { boot: 2 });
+    a.send('b', bytes('an answer to the first'));
+    await pass(500);
+    known = 2;
+    a.forget('b');
+    a.send('b', bytes('1'));
+    await pass(500);
+    expect(told).toEqual(['notDelivered b: an answer to the first', 'a to b: 1']);
+    expect(a.refusals.malformed).toBe(0);
+  });
+
   it('LINK-2: give back what was for an earlier start of a node, sent or not', async () => {
     const { told, start, pass } = linkScene();
     const a = await start('a');

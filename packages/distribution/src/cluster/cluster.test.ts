@@ -190,6 +190,21 @@ describe('CLUSTER-C5: a member that is silent', () => {
     expect(b.id).toBe(a?.id);
   });
 
+  it('keeps nobody waiting for the release of a lease while no majority can decide', async () => {
+    const { machines, nodes } = await started(['a', 'b', 'c']);
+    const [a] = nodes as [Cluster];
+    const lease = await machines.pass(a.consensus.lease('desk'));
+    await machines.crash('b');
+    await machines.crash('c');
+    const released = lease.release();
+    expect(lease.isHeld()).toBe(false);
+    await expect(machines.pass(released, 15_000)).rejects.toMatchObject({
+      code: 'DISTRIBUTION_NO_QUORUM',
+    });
+    await machines.pass(a.stop());
+    await lease.release();
+  });
+
   it('stops once it hears that it was removed while it was cut off', async () => {
     const { machines, nodes: [a, , c] } = await started(['a', 'b', 'c']);
     for (const other of ['a', 'b']) {

@@ -76,6 +76,18 @@ export class ConsensusFacade implements Consensus {
     this.#waiting.clear();
   }
 
+  /** The same lease, whose `release` is a call like the others. */
+  protected passed(lease: Lease): Lease {
+    return {
+      name: lease.name,
+      epoch: lease.epoch,
+      isHeld: () => lease.isHeld(),
+      validForMs: () => lease.validForMs(),
+      release: () =>
+        (this.#stopped === undefined ? this.#pass(() => lease.release()) : lease.release()),
+    };
+  }
+
   /** Not a race with a promise of the stop, which would keep every command until then. */
   #settledOrStopped(next: Promise<unknown>): Promise<void> {
     return new Promise((resolve) => {

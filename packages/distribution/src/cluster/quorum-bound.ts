@@ -33,7 +33,8 @@ class QuorumBound extends ConsensusFacade {
   }
 
   override async lease(name: string): Promise<Lease> {
-    return this.#watch(super.lease(name));
+    const lease = this.passed(await this.#watch(super.lease(name)));
+    return { ...lease, release: () => this.#watch(lease.release()) };
   }
 
   override async changeMembers(change: MemberChange): Promise<void> {

@@ -79,3 +79,20 @@ test('EXCHANGE-1: frames outlast a partition of any length that removes nobody',
   await time.run(20_000);
   expect(told).toEqual(['from a']);
 });
+
+test('CLUSTER-C5: who keeps asking for a lease without a majority is in line once', async () => {
+  const ids = ['a', 'b', 'c'];
+  const { time, network, a, b } = await seats(...ids);
+  for (const from of ids) for (const to of ids) if (from !== to) network.cut(from, to);
+  for (let call = 0; call < 3; call += 1) {
+    const refusal = a.seat.lease('one').catch((error: unknown) => error);
+    await time.run(13_000);
+    expect(await refusal).toMatchObject({ code: 'DISTRIBUTION_NO_QUORUM' });
+  }
+  network.heal();
+  await time.run(5_000);
+  const leases = Promise.all([a.seat.lease('one'), b.seat.lease('other')]);
+  await time.run(500);
+  // Each place in line that nobody waits at takes an epoch, and two entries of the log.
+  expect((await leases).map(({ epoch }) => epoch).toSorted()).toEqual([2, 3]);
+});

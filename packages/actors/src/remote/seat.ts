@@ -21,6 +21,8 @@ class MemberSeat implements ClusterSeat {
   #links: Links | undefined;
   #reports: Timer | undefined;
   #ignore: () => void = () => undefined;
+  /** Why a lease was not given, until there is a leader. */
+  #refusal: unknown;
 
   constructor(cluster: Cluster, root: string | undefined) {
     this.root = root;
@@ -92,8 +94,17 @@ class MemberSeat implements ClusterSeat {
     this.#links?.refuse(from);
   }
 
-  lease(name: string): Promise<Lease> {
-    return this.#cluster.consensus.lease(`${SERVICE}/${name}`);
+  async lease(name: string): Promise<Lease> {
+    const { consensus } = this.#cluster;
+    // A call that has failed stays in line until there is a leader; each one more would too.
+    if (consensus.status().leader !== undefined) this.#refusal = undefined;
+    if (this.#refusal !== undefined) throw this.#refusal;
+    try {
+      return await consensus.lease(`${SERVICE}/${name}`);
+    } catch (error) {
+      this.#refusal = error;
+      throw error;
+    }
   }
 
   leave(): Promise<void> {

@@ -8,7 +8,7 @@ import type { Random } from '@ganglion/runtime/contract';
 import { Awareness } from './awareness.js';
 import type { FactTable } from './fact-table.js';
 import { Gossip } from './gossip.js';
-import { INCARNATIONS_PER_START, INCARNATION_MAX, lastOfStart } from './messages.js';
+import { INCARNATIONS_PER_START, lastOfStart } from './messages.js';
 import type { MemberFact, MemberState, Outgoing, SwimBody } from './messages.js';
 import type { ResolvedSwimOptions } from './options.js';
 import { retransmitLimit } from './scales.js';
@@ -207,7 +207,8 @@ export class Roster {
       const { id, address, incarnation } = fact;
       this.#events.push({ kind: 'conflict', id, address, incarnation });
     }
-    if (fact.incarnation === INCARNATION_MAX) return; // it stays suspect until it is removed
+    // It stays suspect until it is removed; else that removal would cover its next start.
+    if (fact.incarnation === lastOfStart(fact.incarnation)) return;
     this.awareness.add(1);
     this.#become({ ...own, incarnation: fact.incarnation + 1 });
     this.#spread(this.self);

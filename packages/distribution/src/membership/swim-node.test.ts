@@ -57,6 +57,15 @@ describe('what a node hears', () => {
     expect(gossip.updates).toContainEqual(fact('a', { incarnation: START + 7 }));
   });
 
+  it('SWIM-2: no refutation takes an incarnation of the next start', () => {
+    const node = nodeOf();
+    for (const incarnation of [2 * START - 2, 2 * START - 1]) {
+      const suspicion = fact('a', { incarnation, state: 'suspect', by: 'b' });
+      receive(node, message('b', { kind: 'gossip' }, [suspicion]));
+      expect(node.member('a')?.incarnation).toBe(2 * START - 1);
+    }
+  });
+
   it('its own word, and older suspicions, change nothing', () => {
     const node = nodeOf({ start: 2 });
     const old = fact('a', { incarnation: START + 9, state: 'suspect', by: 'b' });

@@ -296,6 +296,15 @@ describe('CLUSTER-C7: raft()', () => {
     });
   });
 
+  it('refuses more reads than may wait', async () => {
+    const { member, pass } = await founded(['a'], { pendingMax: 1 });
+    const reads = await pass(Promise.allSettled([member('a').read(), member('a').read()]));
+    expect(reads).toMatchObject([
+      { status: 'fulfilled' }, { reason: { code: 'DISTRIBUTION_READS_FULL' } },
+    ]);
+    await pass(member('a').read());
+  });
+
   it('refuses a disk whose boot is empty, or missing beside a log', async () => {
     const storage = memoryStorage();
     await (await founded(['a'], { storage })).leader();

@@ -80,7 +80,8 @@ export class RaftConsensus implements Consensus {
     this.#closeDisk = close;
     this.#boot = boot;
     // A leader may yet answer reads of earlier starts: their numbers are far from these.
-    this.#reads = new Reads(random.fork(`reads of boot ${boot}`).u32() * 2 ** 20);
+    const lastRead = random.fork(`reads of boot ${boot}`).u32() * 2 ** 20;
+    this.#reads = new Reads(lastRead, options.pendingMax);
     this.#source = new Source({ random: random.fork('source'), contacts: () => this.#contacts() });
     this.#state = new GroupState(options.leaseWaitersMax + 1);
     this.#leaseWatch = new LeaseWatch(options.leaseMs);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Reads } from './reads.js';
 
 it('a read is repeated ever more seldom, at once for another leader, until it is confirmed', () => {
-  const reads = new Reads(0);
+  const reads = new Reads(0, 1);
   const repeats = (leader: string, length: number): readonly number[] =>
     Array.from({ length }, (_, at) => at + 1).filter(() => reads.tick(leader).length > 0);
   reads.tick('a');

@@ -1,4 +1,4 @@
-import type { DistributionError } from '../errors.js';
+import { DistributionError } from '../errors.js';
 
 interface Read {
   /** What must be applied, once the leader has said it. */
@@ -15,11 +15,13 @@ const PAUSE_TICKS_MAX = 8;
 /** Reads of one member that wait, by their numbers. */
 export class Reads {
   readonly #reads = new Map<number, Read>();
+  readonly #max: number;
   #last: number;
   #leader: string | undefined;
 
   /** @param last number that may have been used in an earlier start */
-  constructor(last: number) {
+  constructor(last: number, max: number) {
+    this.#max = max;
     this.#last = last;
   }
 
@@ -43,7 +45,12 @@ export class Reads {
     return due;
   }
 
+  /** @throws DistributionError DISTRIBUTION_READS_FULL */
   add(resolve: Read['resolve'], reject: Read['reject']): number {
+    if (this.#reads.size >= this.#max) {
+      throw new DistributionError('DISTRIBUTION_READS_FULL',
+        `${this.#max} reads of this member wait for the group`);
+    }
     this.#last += 1;
     this.#reads.set(this.#last, { index: undefined, ticks: 0, resolve, reject });
     return this.#last;

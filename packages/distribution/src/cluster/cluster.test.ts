@@ -290,6 +290,22 @@ it('a node whose disk fails stops, and says why', async () => {
   });
 });
 
+it('a node whose log cannot be closed gives up its address and its storage', async () => {
+  const machines = new ClusterMachines();
+  const storage = memoryStorage();
+  const openLog = storage.openLog.bind(storage);
+  storage.openLog = async (name) => {
+    storage.openLog = openLog;
+    const log = await openLog(name);
+    const close = log.close.bind(log);
+    log.close = () => close().then(() => expect.fail('on purpose'));
+    return log;
+  };
+  const a = await machines.pass(machines.join('a', { bootstrap: true, storage }));
+  await expect(machines.pass(a.stop())).rejects.toThrow('on purpose');
+  expect((await machines.pass(machines.join('a', { storage }))).id).toBe(a.id);
+});
+
 it('an address that is taken is said so', async () => {
   const { machines } = await started(['a']);
   await expect(machines.pass(machines.join('b', { address: 'a' }))).rejects.toMatchObject({

@@ -73,7 +73,7 @@ export interface Cluster {
 /** Starts and sessions of one disk in the log's group. */
 const BOOTS_PER_DISK = 65_536;
 
-/** Ends what was begun, the last first. */
+/** Ends what was begun, the last first; all of it, also if some fails. */
 class Ends {
   readonly #ends: (() => Promise<void>)[] = [];
 
@@ -82,7 +82,8 @@ class Ends {
   }
 
   async run(): Promise<void> {
-    for (let end = this.#ends.pop(); end !== undefined; end = this.#ends.pop()) await end();
+    const end = this.#ends.pop();
+    if (end !== undefined) await end().finally(() => this.run());
   }
 }
 

@@ -151,7 +151,10 @@ export class ClusterNode implements Cluster {
     // Once the log has ended, a read says why.
     this.#log.follow(consensus).then(() => consensus.read())
       .catch((error: unknown) => this.#fail(error as Error));
-    await entered;
+    await entered.catch((error: unknown) => {
+      this.#timer?.cancel(); // who waits for another's registry does not hear of the log's end
+      throw error;
+    });
   }
 
   /** No connection could be made. */

@@ -98,6 +98,18 @@ it('a member that nobody answers says whom it has asked, at once and in the end'
   expect(told).toEqual([sentence(3_000), sentence(6_000)]);
 });
 
+it('a node that waits in vain for the registry of another leaves no timer behind', async () => {
+  const machines = new ClusterMachines();
+  const consensus = single({ id: 'a', retainedMax: 1 });
+  for (const command of [1, 2]) await consensus.propose(Uint8Array.of(command));
+  const options = { bootstrap: true, joinMs: 4_000, consensus: async () => consensus };
+  await expect(machines.pass(machines.join('a', options))).rejects.toMatchObject({
+    code: 'DISTRIBUTION_NO_QUORUM',
+  });
+  await machines.time.run(5_000);
+  expect(machines.time.pending).toBe(0);
+});
+
 it.each([
   [false, 'DISTRIBUTION_CLUSTER_DIFFERS'], [true, 'DISTRIBUTION_NO_QUORUM'],
 ])('a member whose hello is refused says why, unless that is past: %s', async (isPast, code) => {

@@ -6,6 +6,9 @@ import type { Parcel } from './pack.js';
 import { Peer } from './peer.js';
 import type { PeerParts } from './peer.js';
 
+/** Nodes that are remembered when they are gone; an earlier one is a stranger (STRANGER-1). */
+export const GONE_MAX = 1_024;
+
 /** See the file's header. */
 export class Peers {
   /** This node, for requests that name it. */
@@ -86,7 +89,10 @@ export class Peers {
     this.#all = undefined;
     // Their links have given back what they had.
     for (const earlier of this.#gone.values()) earlier.trimEnded();
+    this.#gone.delete(peer.id);
     this.#gone.set(peer.id, peer);
+    const [oldest] = this.#gone.keys();
+    if (this.#gone.size > GONE_MAX && oldest !== undefined) this.#gone.delete(oldest);
   }
 
   /** Whom a frame was for that came back: one start of a node may have followed another. */

@@ -14,7 +14,7 @@
  */
 import { msgpackCodec } from '@ganglion/runtime';
 import type { Codec } from '@ganglion/runtime/contract';
-import { indexOfId } from '../actor-id.js';
+import { idLow, indexOfId } from '../actor-id.js';
 import { packShape, unpackShape } from '../behaviour-shape.js';
 import type { MessageShape, ResultShape } from '../behaviour-shape.js';
 import { textOf } from '../errors.js';
@@ -65,6 +65,8 @@ export const NO_REFS: Carried = Object.freeze({ isValue: false, refs: [] });
 const ONE_REF: Carried = Object.freeze({ isValue: false, refs: [0] });
 /** Of a reference that names no actor. */
 const NO_ACTOR: IdWords = Object.freeze({ low: 0, high: 0 });
+/** Of one whose actor is no more. Zeros are an unset field, and the id of block 0 as well. */
+const ENDED: IdWords = Object.freeze({ low: idLow(0, 1), high: 0 });
 
 /** See the file's header. */
 export class Border {
@@ -239,7 +241,8 @@ export class Border {
     const keyed = isOfPeer ? keyedBy(this.#peer as Peer, idKey(actor.low, actor.high)) : undefined;
     if (keyed !== undefined) return keyed;
     const behaviour = this.#peer === undefined ? number : this.#peer.behaviours.get(number);
-    return behaviour === undefined ? NO_ACTOR : this.#parts.standInFor(actor, behaviour);
+    const id = behaviour === undefined ? NO_ACTOR : this.#parts.standInFor(actor, behaviour);
+    return id.low === 0 ? ENDED : id;
   }
 }
 

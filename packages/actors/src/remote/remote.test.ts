@@ -180,6 +180,25 @@ test('an actor is found by its name on another node, or has ended', async () => 
   expect([await settled(nodes, self.ask.get()), self.id.node]).toEqual([9, 1]);
 });
 
+test.each(['it', 'its node'])('a reference arrives as ended if %s has ended', async (what) => {
+  const nodes = cluster('a', 'b', 'c');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const counter = a.spawnOn('c', Counter, { count: 0 });
+  const [notes, greeter] = [a.spawnOn('b', Notes, 'first'), a.spawnOn('b', Notes, 'first')];
+  await nodes.settle();
+  if (what === 'it') a.exit(counter, 'killed');
+  await nodes.settle();
+  notes.tell.watch({ counter });
+  greeter.tell.greet({ counter });
+  if (what !== 'it') {
+    for (const end of a.ends) if (end.hasWork) end.step();
+    nodes.change('c', 'gone');
+  }
+  await nodes.settle();
+  expect(b.exits).toMatchObject([{ text: expect.stringContaining('has ended') as string }]);
+  expect(await settled(nodes, notes.ask.all())).toEqual(['first', 'noActor 0']);
+});
+
 test('monitors are told of each exit on another node, and of the loss of the node', async () => {
   const nodes = cluster('a', 'b');
   const tree = nodes.system('b').supervise('Counters', supervisor({

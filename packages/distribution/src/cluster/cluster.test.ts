@@ -298,7 +298,7 @@ it('a node whose log cannot be closed gives up its address and its storage', asy
     storage.openLog = openLog;
     const log = await openLog(name);
     const close = log.close.bind(log);
-    log.close = () => close().then(() => expect.fail('on purpose'));
+    log.close = () => close().then(() => Promise.reject(new Error('on purpose')));
     return log;
   };
   const a = await machines.pass(machines.join('a', { bootstrap: true, storage }));

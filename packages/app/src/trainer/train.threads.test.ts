@@ -240,6 +240,19 @@ describe('a run folder', { tags: 'long' }, () => {
     expect(again.result.summary?.accuracy).toBe(first.result.summary?.accuracy);
   });
 
+  it('RUN-3: has the checkpoint that was being written when its run failed', async () => {
+    const kills = [{ child: 'Data/dataset', atStep: 30 }];
+    const observer = {
+      onEvent: ({ kind }: RunEvent): void => {
+        if (kind === 'killing') throw new Error('right after the epoch');
+      },
+    };
+    await expect(run({ workers: 1, name: 'failed', kills, observer }))
+      .rejects.toThrow('right after the epoch');
+    expect((await readdir(join(runs, 'failed', 'checkpoint'))).toSorted())
+      .toEqual(['manifest.json', 'step-30.safetensors']);
+  });
+
   it('is not overwritten', async () => {
     await run({ workers: 1, name: 'kept', epochs: 1 });
     const error = await refusal({ workers: 1, name: 'kept' });

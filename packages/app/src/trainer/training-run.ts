@@ -120,8 +120,10 @@ export class TrainingRun {
     try {
       while (store.committed < plan.steps && !aborted()) await this.#piece();
     } finally {
-      await this.#appended;
+      // Also after a failure: the folder is given back next (RUN-3).
+      await Promise.allSettled([this.#appended, this.#checkpoint]);
     }
+    await this.#appended;
     const finished = store.committed >= plan.steps;
     if (finished) await this.#evaluate();
     await this.#checkpoint;

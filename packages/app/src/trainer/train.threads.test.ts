@@ -253,6 +253,15 @@ describe('a run folder', { tags: 'long' }, () => {
       .toEqual(['manifest.json', 'step-30.safetensors']);
   });
 
+  it('that lacks only its summary gets that, and no line twice', async () => {
+    const first = await run({ workers: 1, name: 'nearly', epochs: 1 });
+    const lines = await metricsOf('nearly');
+    await rm(join(runs, 'nearly', 'summary.json'));
+    const again = await run({ workers: 1, name: 'nearly', epochs: 1, resume: true });
+    expect(await metricsOf('nearly')).toEqual(lines);
+    expect(again.result.summary?.accuracy).toBe(first.result.summary?.accuracy);
+  });
+
   it('is not overwritten', async () => {
     await run({ workers: 1, name: 'kept', epochs: 1 });
     const error = await refusal({ workers: 1, name: 'kept' });

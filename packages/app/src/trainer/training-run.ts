@@ -125,7 +125,8 @@ export class TrainingRun {
     }
     await this.#appended;
     const finished = store.committed >= plan.steps;
-    if (finished) await this.#evaluate();
+    // Resumed at its last step, whose line was written before its checkpoint (LOOP-3).
+    if (finished && this.#evaluatedStep !== store.committed) await this.predict();
     await this.#checkpoint;
     this.#startCheckpoint();
     await this.#checkpoint;

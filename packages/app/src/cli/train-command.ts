@@ -45,8 +45,8 @@ export async function trainOnTerminal(
   };
   process.on('SIGINT', onInterrupt);
   try {
-    const { signal } = interrupt;
-    const result = await train(script, { signal, ...options, observer: { onEvent } });
+    const signal = AbortSignal.any([interrupt.signal, options.signal ?? interrupt.signal]);
+    const result = await train(script, { ...options, signal, observer: { onEvent } });
     terminal.end();
     const { summary, heldOut, folder, step } = result;
     if (summary === undefined) {

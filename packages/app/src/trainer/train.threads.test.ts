@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { AppError, train } from '@ganglion/app';
 import type { PlannedKill, RunEvent, TrainOptions, TrainResult } from '@ganglion/app';
+import { runCommand, trainOnTerminal } from '@ganglion/app/cli';
 import { referenceRun } from '@ganglion/app/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
@@ -358,4 +359,20 @@ describe('bad input', () => {
     const { result } = await run(options, new URL('?hangs', WRONG_LOADS));
     expect(result).toMatchObject({ step: 0, summary: undefined });
   });
+});
+
+it('Ctrl-C ends a run on a terminal that has a signal of its own', { tags: 'long' }, async () => {
+  const observer = {
+    onEvent: ({ kind }: RunEvent): void => {
+      if (kind === 'started') process.listeners('SIGINT').at(-1)?.('SIGINT');
+    },
+  };
+  const { signal } = new AbortController();
+  const options = { runs, name: 'ctrl-c', native: false, workers: 1, signal } as const;
+  let result: TrainResult | undefined;
+  await runCommand('test', async (terminal) => {
+    result = await trainOnTerminal(SMALL, { ...options, observer }, terminal);
+  }, { write: () => true });
+  process.exitCode = undefined;
+  expect(result).toMatchObject({ step: 0, summary: undefined });
 });

@@ -247,6 +247,18 @@ describe('EAGER-2, KERNELS-A1: scope', () => {
     expect(eager.live).toBe(1);
   });
 
+  test('leaves no unhandled rejection of an asynchronous body', async () => {
+    const { eager } = fixture();
+    const unhandled: unknown[] = [];
+    const note = (reason: unknown): void => void unhandled.push(reason);
+    process.on('unhandledRejection', note);
+    expect(() => eager.scope(async () => eager.read(await Promise.resolve(eager.tensor([], [1])))))
+      .toThrow('scope: its body returned a promise');
+    await new Promise(setImmediate);
+    process.off('unhandledRejection', note);
+    expect(unhandled).toEqual([]);
+  });
+
   test('may free early, and tensors from outside it stay', () => {
     const { eager } = fixture();
     const x = eager.tensor([2], [1, 2]);

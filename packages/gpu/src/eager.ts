@@ -172,6 +172,7 @@ class EagerTensors implements Eager {
     try {
       const result = body();
       if (result instanceof Promise) {
+        result.catch(() => undefined); // it goes on with freed tensors, and nobody else has it
         throw new GpuError('GPU_PROGRAM_INVALID', 'scope: its body returned a promise');
       }
       kept = objectsIn(result);

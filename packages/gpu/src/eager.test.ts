@@ -1,11 +1,14 @@
 import { createAllocator, createHostArena } from '@ganglion/memory';
 import { describe, expect, expectTypeOf, test } from 'vitest';
 import { cpu } from './cpu/cpu.js';
+import { deviceBackend } from './device/device-backend.js';
 import type { Eager, EagerTensor } from './eager.js';
 import { createEager } from './eager.js';
 import { element, expression } from './expression.js';
+import { referenceDevice } from './kernel/reference.js';
 import { sum as sumOf } from './sums.js';
 import type { Tape, Tensor } from './tensor.js';
+import { failingDevice } from './testing/failing-device.js';
 import { concat, reshape, slice, transpose } from './views.js';
 
 interface Fixture {
@@ -322,6 +325,17 @@ describe('refusals', () => {
     expect(() => eager.tensor([99_999], new Float32Array(99_999))).toThrow('asked of the cpu');
     expect(allocated()).toBe(before);
     expect(eager.live).toBe(1);
+  });
+
+  test('numbers that a device does not take leave no tensor', () => {
+    const arena = createHostArena({ id: 23, sizeBytes: 2 ** 16 });
+    const open = failingDevice(referenceDevice(), [
+      { call: 'write', at: 1, code: 'GPU_OUT_OF_MEMORY' },
+    ]);
+    const components = { arenas: [arena], allocator: createAllocator({ arena }) };
+    const eager = createEager(deviceBackend('failing', open)(components));
+    expect(() => eager.tensor([1], [1])).toThrow('write 1 was made to fail');
+    expect(eager.live).toBe(0);
   });
 
   test('labels out of range leave no result', () => {

@@ -119,7 +119,12 @@ class EagerTensors implements Eager {
     if (dtype === 'f32') numbers.set(elements);
     else castElements(elements, numbers, elements.length, conversionOf('f32', dtype));
     const made = this.#make(shape, dtype);
-    this.#backend.write(this.#storageOf(made).slot, bytesOf(numbers));
+    try {
+      this.#backend.write(this.#storageOf(made).slot, bytesOf(numbers));
+    } catch (error) {
+      this.free(made);
+      throw error;
+    }
     return made;
   }
 

@@ -46,6 +46,16 @@ describe('run', () => {
     expect(found.map((each) => [...eager.read(each)])).toEqual([[1, 2], [1, 4]]);
   });
 
+  test('copies a view that strides cannot express, beside an output that is not returned', () => {
+    const { eager } = fixture();
+    const x = eager.tensor([2, 3], [1, 2, 3, 4, 5, 6]);
+    const y = eager.run([x], (tape, a) => {
+      const turned = tape.output(transpose(tape, a, [1, 0]));
+      return slice(tape, reshape(tape, turned, [6], 'all'), { axis: 0, from: 1, to: 4 });
+    });
+    expect([...eager.read(y)]).toEqual([4, 2, 5]);
+  });
+
   test('sums all axes of the highest rank', () => {
     const { eager } = fixture();
     const x = eager.tensor([2, 1, 1, 1, 1, 1, 1, 2], [1, 2, 3, 4]);

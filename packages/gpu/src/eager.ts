@@ -230,7 +230,7 @@ class EagerTensors implements Eager {
         if (view === undefined) bindings[id] = this.#storageOf(tensor).slot;
       }
       const onlyViews = program.ops.every(({ kind }) => kind === 'view');
-      if (onlyViews && shared.size === results.length) return made;
+      if (onlyViews && results.every(({ id }) => shared.has(id))) return made;
       // After all memory was taken, which may release programs.
       this.#backend.launch(this.#compiled.get(program), bindings);
     } catch (error) {

@@ -154,6 +154,14 @@ describe('run', () => {
     expect(shares?.[2]).toBeCloseTo(0.665_241);
   });
 
+  test('programs that differ in the sign of a zero are two', () => {
+    const { eager } = fixture();
+    const inputs = [eager.tensor([1, 2], [1, 2]), eager.tensor([1], [0], 'i32')] as const;
+    const gradients = [0, -0].map((scale) => [...eager.read(eager.run(inputs, (tape, a, labels) =>
+      tape.softmaxCrossEntropy(a, labels, { scale }).gradient))]);
+    expect(gradients).toEqual([[-0, 0], [0, -0]]);
+  });
+
   test('programs stay compiled, the oldest are given up', () => {
     const { eager, allocated } = fixture();
     const x = eager.tensor([2, 2], [1, 2, 3, 4]);

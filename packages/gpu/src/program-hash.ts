@@ -11,8 +11,9 @@ export function hashProgram(program: Program): string {
   return createHash('sha256').update(canonical(program)).digest('hex');
 }
 
-/** JSON with sorted keys and without absent fields. */
+/** JSON with sorted keys and without absent fields, and with the sign of zero. */
 function canonical(value: unknown): string {
+  if (Object.is(value, -0)) return '-0';
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   const fields = Object.entries(value)

@@ -153,6 +153,7 @@ export class ProgramBackend<Name extends string, M extends Place> implements Bac
   #checkedMatmul(): (call: MatmulCall) => void {
     const products = new DirectProducts((program) => this.#parts.createRunner(program));
     return (call) => {
+      this.#checkOpen();
       const { m, n, k } = call;
       const runner = products.runnerOf(call);
       const a = this.#slots.get(call.a);

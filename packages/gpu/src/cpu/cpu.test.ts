@@ -123,6 +123,17 @@ test('takes memory for slots and temporaries of the allocator', () => {
   backend.close();
 });
 
+test('takes no scratch for a product after it was closed', () => {
+  const allocator = createAllocator({ arena });
+  const backend = cpu()({ arenas: [arena], allocator });
+  const slot = backend.allocate(4);
+  backend.close();
+  const size = { m: 64, n: 64, k: 64, transposeA: false, transposeB: false };
+  expect(() => backend.matmul({ a: slot, b: slot, out: slot, ...size }))
+    .toThrow(expect.objectContaining({ code: 'GPU_STALE_SLOT' }));
+  expect(allocator.allocatedBytes).toBe(0);
+});
+
 test('NUMERICS-N1: a plain product element is the chain of rounded products in ascending k', () => {
   const backend = plain();
   const k = 301;

@@ -35,7 +35,7 @@ export function characters(options: CharactersOptions): Dataset {
   const { text, context, stride = context, heldOut = 0 } = options;
   requireInteger('context of characters', context, { min: 1, max: CONTEXT_MAX });
   requireInteger('stride of characters', stride, { min: 1, max: CONTEXT_MAX });
-  const points = Int32Array.from(Array.from(text, (character) => character.codePointAt(0) ?? 0));
+  const points = codePointsOf(text);
   const alphabet = [...new Set(points)].toSorted((a, b) => a - b);
   const tokens = tokenize(points, alphabet);
   const starts = startsOf({ length: tokens.length, context, stride, heldOut });
@@ -57,6 +57,14 @@ export function characters(options: CharactersOptions): Dataset {
       }
     },
   });
+}
+
+/** Not by way of an array, which takes 8 bytes of the heap for each and holds fewer than 2^27. */
+function codePointsOf(text: string): Int32Array {
+  const points = new Int32Array(text.length);
+  let count = 0;
+  for (const character of text) points[count++] = character.codePointAt(0) ?? 0;
+  return points.subarray(0, count);
 }
 
 function tokenize(points: Int32Array, alphabet: readonly number[]): Int32Array {

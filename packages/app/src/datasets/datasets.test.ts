@@ -1,7 +1,9 @@
+import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { Worker } from 'node:worker_threads';
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
@@ -81,6 +83,15 @@ describe('characters', () => {
     expect(await windows({ text: 'abcdefghijk', context: 3, stride: 2, heldOut: 1 })).toEqual([
       ['abc', 'bcd'], ['cde', 'def'], ['ghi', 'hij'],
     ]);
+  });
+
+  it('takes no heap for each character', async () => {
+    const module = JSON.stringify(new URL('../../dist/datasets/characters.js', import.meta.url));
+    const worker = new Worker(`import(${module}).then(({ characters }) => {
+      const { count } = characters({ text: 'ab'.repeat(2e6), context: 1_000 });
+      require('node:worker_threads').parentPort.postMessage(count);
+    })`, { eval: true, resourceLimits: { maxOldGenerationSizeMb: 32 } });
+    expect(await once(worker, 'message')).toEqual([3_999]);
   });
 
   it('refuses a text without a sample, and more held out than there are', () => {

@@ -33,6 +33,10 @@ const CONTEXT_MAX = 65_536;
 export function characters(options: CharactersOptions): Dataset {
   refuseUnknownKeys('characters', options, ['text', 'context', 'stride', 'heldOut']);
   const { text, context, stride = context, heldOut = 0 } = options;
+  if (typeof text !== 'string') {
+    const message = `text of characters is of the type ${typeof text}, it must be a string`;
+    throw new AppError('APP_OPTION_INVALID', message);
+  }
   requireInteger('context of characters', context, { min: 1, max: CONTEXT_MAX });
   requireInteger('stride of characters', stride, { min: 1, max: CONTEXT_MAX });
   const points = codePointsOf(text);
@@ -82,11 +86,11 @@ interface Cut {
 /** First characters of the samples, those held out last. */
 function startsOf({ length, context, stride, heldOut }: Cut): readonly number[] {
   const windows = Math.max(0, Math.floor((length - 1 - context) / stride) + 1);
-  requireInteger('heldOut of characters', heldOut, { min: 0, max: Math.max(0, windows - 1) });
   if (windows === 0) {
     const message = `a text of ${length} characters holds no sample of ${context} and the next`;
     throw new AppError('APP_OPTION_INVALID', message);
   }
+  requireInteger('heldOut of characters', heldOut, { min: 0, max: windows - 1 });
   const firstHeldOut = (windows - heldOut) * stride;
   return Array.from({ length: windows }, (_, window) => window * stride).filter((start) =>
     heldOut === 0 || start >= firstHeldOut || start + context < firstHeldOut);

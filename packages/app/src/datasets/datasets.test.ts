@@ -94,6 +94,14 @@ describe('characters', () => {
     expect(await once(worker, 'message')).toEqual([3_999]);
   });
 
+  it.each([
+    [Promise.resolve('abcdefg'), 'text of characters is of the type object, it must be a string'],
+    [Buffer.from('abcdefg'), 'text of characters is of the type object, it must be a string'],
+    ['abc', 'a text of 3 characters holds no sample of 3 and the next'],
+  ])('blames the text %o, and not what is held out', (text, message) => {
+    expect(() => characters({ text: text as string, context: 3, heldOut: 1 })).toThrow(message);
+  });
+
   it('refuses a text without a sample, and more held out than there are', () => {
     expect(() => characters({ text: 'abc', context: 3 })).toThrow(
       'a text of 3 characters holds no sample of 3 and the next');

@@ -2,6 +2,7 @@
 import { counterNormal } from '@ganglion/gpu';
 
 import type { Dataset, DatasetMemory } from '../contract.js';
+import { AppError } from '../errors.js';
 import { refuseUnknownKeys, requireInteger } from '../options.js';
 
 /** What is made up. */
@@ -42,6 +43,9 @@ export function clusters(options: ClustersOptions): Dataset {
   requireInteger('count', count, { min: 2, max: 2 ** 24 });
   requireInteger('heldOut', heldOut, { min: 0, max: count - 1 });
   requireInteger('seed', seed, { min: 0, max: Number.MAX_SAFE_INTEGER });
+  if (!(Number.isFinite(spread) && spread >= 0)) {
+    throw new AppError('APP_OPTION_INVALID', `spread is ${spread}, it must be a number from 0`);
+  }
   return Object.freeze({
     description: { name: 'clusters', features, classes, spread, seed },
     sampleShape: [features],

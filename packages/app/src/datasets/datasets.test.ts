@@ -110,6 +110,11 @@ describe('characters', () => {
   });
 });
 
+it.each([undefined, Number.NaN, Infinity, -1])('clusters refuse the spread %s', (spread) => {
+  expect(() => clusters({ features: 1, classes: 2, count: 2, spread: spread as number }))
+    .toThrow(`spread is ${spread}, it must be a number from 0`);
+});
+
 describe('mnist without its package, or with a broken one', () => {
   let folder = '';
   let module = '';

@@ -72,26 +72,32 @@ export interface LayerInput {
 function numberParameters(layers: readonly Layer[]): Pick<Network, 'parameters' | 'shared'> {
   const parameters: NetworkParameter[] = [];
   const shared: number[][] = [];
-  /** By layer, and by its parameters for one that was copied to change something else. */
-  const firstNumbers = new Map<Layer | Layer['parameters'], readonly number[]>();
-  const note = (layer: Layer, numbers: readonly number[]): void => {
-    for (const key of [layer, layer.parameters])
-      if (!firstNumbers.has(key)) firstNumbers.set(key, numbers);
-    const rest = [...numbers];
-    for (const part of layer.parts ?? []) note(part, rest.splice(0, part.parameters.length));
+  /** Of the parameters of all layers so far, one after the other. */
+  const numbers: number[] = [];
+  /** Where a layer's begin, also by its parameters for one that was copied to change the rest. */
+  const firsts = new Map<Layer | Layer['parameters'], number>();
+  const note = (layer: Layer, first: number): number => {
+    for (const key of [layer, layer.parameters]) if (!firsts.has(key)) firsts.set(key, first);
+    let next = first;
+    for (const part of layer.parts ?? []) next = note(part, next);
+    return first + layer.parameters.length;
+  };
+  const numberOf = (parameter: ParameterDefinition, layer: Layer, index: number): number => {
+    const { of } = parameter;
+    if (of === undefined) return parameters.push(describeParameter(parameter, index)) - 1;
+    const place = of.layer.parameters.findIndex(({ name }) => name === of.name);
+    const first = firsts.get(of.layer) ?? firsts.get(of.layer.parameters);
+    const number = first === undefined || place < 0 ? undefined : numbers[first + place];
+    if (number !== undefined) return number;
+    const message = `layer ${nameOfLayer(layer, index)} shares ${of.name} of a layer that is ` +
+      'not before it in the model';
+    throw new AppError('APP_DEFINITION_INVALID', message);
   };
   for (const [index, layer] of layers.entries()) {
-    shared.push(layer.parameters.map((parameter) => {
-      const { of } = parameter;
-      if (of === undefined) return parameters.push(describeParameter(parameter, index)) - 1;
-      const place = of.layer.parameters.findIndex(({ name }) => name === of.name);
-      const number = (firstNumbers.get(of.layer) ?? firstNumbers.get(of.layer.parameters))?.[place];
-      if (number !== undefined) return number;
-      const message = `layer ${nameOfLayer(layer, index)} shares ${of.name} of a layer that is ` +
-        'not before it in the model';
-      throw new AppError('APP_DEFINITION_INVALID', message);
-    }));
-    note(layer, shared[index] ?? []);
+    const first = numbers.length;
+    note(layer, first);
+    for (const parameter of layer.parameters) numbers.push(numberOf(parameter, layer, index));
+    shared.push(numbers.slice(first));
   }
   return { parameters, shared };
 }

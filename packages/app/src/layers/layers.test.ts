@@ -199,6 +199,17 @@ describe('layers', () => {
     expect(segments[0]?.checkpoint).toBe(true);
   });
 
+  it('share weights within one residual sum, of the earlier layer alone', () => {
+    const owner = linear(6, 6);
+    const parameters = owner.parameters.map((own) =>
+      ({ ...own, of: { layer: owner, name: own.name } }));
+    const tied = { ...owner, parameters };
+    expect(recordNetwork(overNumbers(residual(layerNorm(6), owner, tied), linear(6, 3))).shared)
+      .toEqual([[0, 1, 2, 3, 2, 3], [4, 5]]);
+    expect(() => recordNetwork(overNumbers(residual(tied, owner), linear(6, 3))))
+      .toThrow('shares weight of a layer that is not before it in the model');
+  });
+
   it.each<[string, () => Model, string]>([
     ['samples of numbers for an embedding', () => sequential(linear(6, 6), table),
       'layer linear-0: matmul: a is i32, needed is f32'],

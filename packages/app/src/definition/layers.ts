@@ -40,7 +40,7 @@ export interface ParameterDefinition {
 export interface Layer {
   /** Names the layer in the tree and in checkpoints: letters, digits and dashes. */
   readonly kind: string;
-  /** Part of the definition's hash, besides the recorded operations. */
+  /** What it was made with. The definition's hash has its operations and parameters instead. */
   readonly description: Plain;
   readonly parameters: readonly ParameterDefinition[];
   /** Layers that it is made of, whose parameters are its own in their order. @default none */

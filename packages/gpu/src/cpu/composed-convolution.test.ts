@@ -109,7 +109,8 @@ describe.each(subjects)('NUMERICS-N1, -N4: %s', (_, options) => {
       const [own, composed] = [conv2d, composedConv2d].map((of) => record(network, of, sum));
       expect(kindsOf(own?.program)).toEqual(expect.arrayContaining(['conv2d', 'shardConv2d']));
       expect(kindsOf(composed?.program)).not.toContain('conv2d');
-      const [found, expected] = [own, composed].map((of) => run(of as Recorded, options()));
+      const [found, expected] = [own, composed].map((of): unknown =>
+        run(of as Recorded, options()));
       assert.deepEqual(found, expected); // `toEqual` takes longer than the convolutions
     }
   });

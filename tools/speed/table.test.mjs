@@ -41,5 +41,5 @@ test('every goal is about a case and peers that the benchmarks have', () => {
   const peersOf = new Map(suites.flatMap(({ cases }) =>
     cases.map(({ suite, name, peers }) => [`${suite}/${name}`, peers])));
   for (const [bench, peers] of benchesOf(Object.values(GOALS).flat()))
-    expect(peersOf.get(bench), bench).toEqual(expect.arrayContaining(peers));
+    expect(peersOf.get(bench), `peers of ${bench}`).toEqual(expect.arrayContaining(peers));
 });

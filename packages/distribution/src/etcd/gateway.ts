@@ -94,14 +94,16 @@ function reasonOf(error: unknown): string {
 /** What the first line of an answer says. */
 function answerOf<Body>(line: string, status: number | undefined): Answer<Body> {
   const json = line.startsWith('{') ? JSON.parse(line) as Record<string, unknown> : undefined;
-  if (json === undefined) {
+  const { code, message, error } = json ?? {};
+  // The failure of a renewal has no `code` beside its `error`, and that of a proxy has neither.
+  const isDone = json !== undefined && status === 200 && error === undefined;
+  if (isDone) return { kind: 'done', body: json as Body }; // as etcd documents it
+  if (code === undefined) {
     const reason = `it answers ${status} ${line.slice(0, 200)}`;
     return status === 404
       ? { kind: 'refused', code: UNIMPLEMENTED, reason }
       : { kind: 'lost', reason };
   }
-  const { code, message, error } = json;
-  if (code === undefined) return { kind: 'done', body: json as Body }; // as etcd documents it
   const reason = String(message ?? error).replace(/^etcdserver: /, '');
   return REFUSALS.has(Number(code))
     ? { kind: 'refused', code: Number(code), reason }

@@ -91,3 +91,14 @@ it.each<[string, readonly [number, string], string]>([
     code: 'DISTRIBUTION_ETCD_UNSUPPORTED', message: `${endpoint} ${message}`,
   });
 });
+
+it.each<[string, number, string]>([
+  ['a renewal without a leader', 503, '{"error":{"grpc_code":14,"message":"no leader"}}'],
+  ['a renewal that fails after its header', 200, '{"error":{"code":14,"message":"no leader"}}'],
+  ['a proxy that has no etcd behind it', 502, '{"message":"no upstream"}'],
+])('a call is lost, not done: %s', async (_name, status, text) => {
+  const path = '/v3/lease/keepalive';
+  const endpoint = await answering({ [login]: isOpen, [path]: [status, text] });
+  expect(await gatewayTo([endpoint]).call(path, {}))
+    .toEqual({ kind: 'lost', reason: `it answers ${status} ${text}` });
+});

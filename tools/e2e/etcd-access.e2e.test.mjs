@@ -37,6 +37,10 @@ async function call([endpoint], path, body) {
   expect(await response.json()).toHaveProperty('header');
 }
 
+async function fillUp(consensus) {
+  for (;;) await consensus.propose(new Uint8Array(200_000));
+}
+
 const refusal = (reason) => ({
   code: 'DISTRIBUTION_ETCD_REFUSED',
   message: expect.stringMatching(`^etcd refuses an access to /ganglion: .*${reason}`),
@@ -132,5 +136,12 @@ describe.skipIf(!present.includes('etcd'))('etcd()', () => {
     await expect(fill()).rejects.toMatchObject(refusal('database space exceeded'));
     await consensus.read();
     expect(consensus.status().committedIndex).toBe(done);
+  });
+
+  it('DISTRIBUTION_ETCD_REFUSED: a start for whose session etcd has no room', async () => {
+    const { endpoints } = await start(['--quota-backend-bytes=100000']);
+    const full = refusal('database space exceeded');
+    await expect(fillUp(await node({ endpoints, retryMs: 20 }))).rejects.toMatchObject(full);
+    await expect(node({ endpoints })).rejects.toMatchObject(full);
   });
 });

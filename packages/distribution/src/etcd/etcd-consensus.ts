@@ -51,10 +51,13 @@ class EtcdConsensus implements Consensus {
     const gateway = this.#gateway = new Gateway(options);
     const view = this.#view = new GroupView(prefix, options);
     const calls = this.#calls = new Calls();
-    const session = this.#session = new Session({
-      gateway, clock, leaseMs, granted: () => this.#changed(),
-    });
     const bytesMax = Math.min(options.commandBytesMax, TRANSACTION_BYTES_MAX);
+    const session = this.#session = new Session({
+      gateway, clock, leaseMs,
+      granted: () => this.#changed(),
+      // Before the first grant nothing was sent that could still take effect.
+      refused: (reason) => calls.refuse(calls.next(bytesMax), refusal(prefix, reason)),
+    });
     this.#writer = new GroupWriter({ id, prefix, bytesMax, gateway, view, session, calls });
     this.#leases = new Leases({
       waitersMax: options.leaseWaitersMax,

@@ -18,7 +18,9 @@ function session(delayMs: number) {
       return { kind: 'done', body: { ID: `${etcd.asked.length}`, ...kept } as Body };
     },
   };
-  const made = new Session({ gateway, clock, leaseMs: LEASE_MS, granted: () => undefined });
+  const made = new Session({
+    gateway, clock, leaseMs: LEASE_MS, granted: () => undefined, refused: () => undefined,
+  });
   const pass = async (ms: number): Promise<void> => {
     for (let passed = 0; passed < ms; passed += 100) {
       made.tick();

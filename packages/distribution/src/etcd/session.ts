@@ -41,6 +41,8 @@ export interface SessionOptions {
   readonly leaseMs: number;
   /** There is a new grant. */
   readonly granted: () => void;
+  /** etcd refuses the first grant, in these words; it is asked for again. */
+  readonly refused: (reason: string) => void;
 }
 
 /** See the file's header. */
@@ -97,9 +99,10 @@ export class Session {
   }
 
   async #ask(untilMs: number): Promise<boolean> {
-    const { gateway, clock, leaseMs, granted } = this.#options;
+    const { gateway, clock, leaseMs, granted, refused } = this.#options;
     const seconds = Math.ceil(leaseMs * EXPIRY / 1_000);
     const answer = await gateway.call<{ ID: string }>('/v3/lease/grant', { TTL: String(seconds) });
+    if (answer.kind === 'refused' && this.#boot === undefined) refused(answer.reason);
     if (answer.kind !== 'done') return false;
     const grant = new Grant(answer.body.ID, clock);
     grant.extend(untilMs);

@@ -144,4 +144,19 @@ describe.skipIf(!present.includes('etcd'))('etcd()', () => {
     await expect(fillUp(await node({ endpoints, retryMs: 20 }))).rejects.toMatchObject(full);
     await expect(node({ endpoints })).rejects.toMatchObject(full);
   });
+
+  it('DISTRIBUTION_ETCD_REFUSED: a release without room, which is made once there is', async () => {
+    const { endpoints } = await start();
+    const consensus = await node({ endpoints, retryMs: 20 });
+    const lease = await consensus.lease('trainer');
+    const next = consensus.lease('trainer');
+    const alarm = (action) => fetch(`${endpoints[0]}/v3/maintenance/alarm`,
+      { method: 'POST', body: JSON.stringify({ action, memberID: '1', alarm: 'NOSPACE' }) });
+    await consensus.propose(bytes('after the claim'));
+    await alarm('ACTIVATE');
+    await expect(lease.release()).rejects.toMatchObject(refusal('database space exceeded'));
+    expect(lease.isHeld()).toBe(false);
+    await alarm('DEACTIVATE');
+    expect((await next).isHeld()).toBe(true);
+  });
 });

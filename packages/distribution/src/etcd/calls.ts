@@ -61,11 +61,10 @@ export class Calls {
     }
   }
 
-  /** These have not taken effect and will not. Releases are tried again. */
+  /** These have not taken effect and will not. Releases are told so, and tried again. */
   refuse(calls: readonly Call[], error: DistributionError): void {
     for (const { ticket, request, settle } of calls) {
-      if (request.kind === 'release') continue;
-      this.#calls.delete(ticket);
+      if (request.kind !== 'release') this.#calls.delete(ticket);
       settle(error);
     }
   }

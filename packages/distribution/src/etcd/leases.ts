@@ -138,9 +138,13 @@ export class Leases {
 
   async #release(epoch: number): Promise<void> {
     if (!this.#claims.delete(epoch)) return;
-    await new Promise<void>((resolve) => {
+    await new Promise<void>((resolve, reject) => {
       this.#released.set(epoch, resolve);
-      this.#options.submit({ kind: 'release', epoch }, () => undefined);
+      this.#options.submit({ kind: 'release', epoch }, (result) => {
+        // A full etcd renews sessions, so there is a leader, and nothing else would end the wait.
+        const isRefused = typeof result !== 'number' && result.code === 'DISTRIBUTION_ETCD_REFUSED';
+        if (isRefused) reject(result);
+      });
     });
   }
 }

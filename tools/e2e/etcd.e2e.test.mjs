@@ -145,6 +145,23 @@ describe.skipIf(isAbsent)('etcd()', () => {
     expect(await reading).toEqual(['0', '1', '2', '3', '4', '5', '6']);
   });
 
+  it('hears of the end of a lease that was the very revision of a compaction', async () => {
+    const group = { prefix: newPrefix(), founders: ['a', 'b'] };
+    const { url, cut, heal } = await link(servers.endpoints[0]);
+    const holder = await node('a', group);
+    const away = await node('b', { endpoints: [url], retryMs: 20, ...group });
+    await holder.lease('trainer');
+    const next = away.lease('trainer');
+    await away.propose(bytes('after the claim'));
+    cut();
+    await holder.stop();
+    const { header } = await call('/v3/kv/range', { key: 'YQ==' });
+    await call('/v3/kv/compaction', { revision: header.revision, physical: true });
+    heal();
+    expect((await next).isHeld()).toBe(true);
+    expect(away.status().leader).toBe('b');
+  });
+
   it('DISTRIBUTION_COMPACTED: who missed more than is retained is told', async () => {
     const limits = { prefix: newPrefix(), founders: ['a', 'b'], retainedMax: 3 };
     const { url, cut, heal } = await link(servers.endpoints[0]);

@@ -102,13 +102,15 @@ async function following(keys: () => readonly object[]) {
 it('replaces a connection that is silent, and goes on at the next change', async () => {
   const { time, tick, view } = await following(() => [group(0, 5)]);
   const first = await tick();
-  expect(first.from).toBe('6');
+  expect(first.from).toBe('5');
   await first.write({ events: [{ kv: command(1, 8) }, { kv: group(1, 8) }] });
   await time.run(SILENCE_MS - 1);
   expect(await tick()).toBe(first);
   await time.run(1);
   const second = await tick();
-  expect([first.isClosed, second.from, view.history.length]).toEqual([true, '9', 1]);
+  expect([first.isClosed, second.from, view.history.length]).toEqual([true, '8', 1]);
+  await second.write({ events: [{ kv: command(1, 8) }], fragment: true });
+  expect(view.revision).toBe(8);
 });
 
 it('follows the calls to another endpoint', async () => {

@@ -118,7 +118,9 @@ export class Feed {
   /** Resolves when the connection has ended. */
   async #watch(): Promise<void> {
     const { prefix, gateway, view, clock } = this.#options;
-    const range = { ...allBelow(prefix), start_revision: String(view.revision + 1) };
+    // Not from the next: were that the revision of a compaction, etcd 3.4.23 would leave out its
+    // deletions and not say so.
+    const range = { ...allBelow(prefix), start_revision: String(view.revision) };
     const request = { create_request: { ...range, fragment: true } };
     this.#lastMs = clock.monotonicMs();
     const stream = await gateway.stream('/v3/watch', request);
@@ -144,7 +146,8 @@ export class Feed {
       return false;
     }
     const { events = [], fragment = false } = result;
-    const changes = events.map(({ type, kv }) => changeOf(prefix, kv, type === 'DELETE'));
+    const changes = events.map(({ type, kv }) => changeOf(prefix, kv, type === 'DELETE'))
+      .filter(({ revision }) => revision > view.revision);
     view.apply(changes, fragment);
     if (changes.length > 0) changed();
     this.#isBehind = view.hasGap;

@@ -113,6 +113,18 @@ it('replaces a connection that is silent, and goes on at the next change', async
   expect(view.revision).toBe(8);
 });
 
+it('asks an endpoint that is silent, since an observer has no renewals to lose there', async () => {
+  const { time, gateway, tick } = await following(() => [group(0, 5)]);
+  await tick();
+  gateway.call = async () => {
+    gateway.endpoint = 'two';
+    return { kind: 'lost', reason: 'x' };
+  };
+  await time.run(SILENCE_MS);
+  await tick();
+  expect((await tick()).endpoint).toBe('two');
+});
+
 it('follows the calls to another endpoint', async () => {
   const { gateway, tick } = await following(() => [group(0, 5)]);
   const first = await tick();

@@ -8,6 +8,7 @@ import { OUT_OF_RANGE } from './gateway.js';
 import type { Answer, Gateway, Stream } from './gateway.js';
 import { allBelow, changeOf } from './group-keys.js';
 import type { Change, KeyValue } from './group-keys.js';
+import { groupRevision } from './group-revision.js';
 import type { GroupView } from './group-view.js';
 
 /** Keys of one answer. */
@@ -86,9 +87,11 @@ export class Feed {
 
   /** Follows the changes, if it does not, and leaves a connection that may be dead. */
   tick(): void {
-    const { gateway, clock, silenceMs } = this.#options;
+    const { prefix, gateway, clock, silenceMs } = this.#options;
     const isSilent = clock.monotonicMs() >= this.#lastMs + silenceMs;
     if (this.#stream !== undefined && (isSilent || this.#stream.endpoint !== gateway.endpoint)) {
+      // A member of etcd that is frozen or cut off is left only when a call is lost there.
+      if (isSilent) void groupRevision(gateway, prefix);
       this.#isReplaced = true;
       this.#stream.close();
     }

@@ -255,6 +255,21 @@ describe.skipIf(isAbsent)('etcd()', () => {
     expect(await waiting).toBe(4);
   });
 
+  it('CLUSTER-C7: the removal of the last member waits for another one', async () => {
+    const prefix = newPrefix();
+    const a = await node('a', { prefix });
+    const removal = a.changeMembers({ remove: 'a' });
+    expect(await a.propose(bytes('still a member'))).toBe(1);
+    await a.changeMembers({ add: 'b' });
+    await removal;
+    expect(a.members()).toEqual(['b']);
+    const b = await node('b', { prefix });
+    const stopped = b.changeMembers({ remove: 'b' }).catch(({ code }) => code);
+    expect(await b.propose(bytes('the last'))).toBe(2);
+    await b.stop();
+    expect(await stopped).toBe('DISTRIBUTION_STOPPED');
+  });
+
   it('DISTRIBUTION_LEASE_QUEUE_FULL: bounds what waits', async () => {
     const queue = await node('a', { prefix: newPrefix(), leaseWaitersMax: 1 });
     const held = await queue.lease('trainer');

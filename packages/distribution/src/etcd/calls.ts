@@ -19,6 +19,9 @@ export interface Call {
   readonly settle: (result: number | DistributionError) => void;
 }
 
+/** The result of a change that is not made, since it would leave the group without members. */
+export const NOT_MADE = -1;
+
 /** Calls of one transaction: etcd takes 128 operations by default. */
 const BATCH_MAX = 100;
 

@@ -9,7 +9,7 @@ import type {
 } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { requireChange, requireCommand } from '../options.js';
-import { Calls } from './calls.js';
+import { Calls, NOT_MADE } from './calls.js';
 import type { Request } from './calls.js';
 import { Feed } from './feed.js';
 import { Gateway } from './gateway.js';
@@ -39,6 +39,8 @@ class EtcdConsensus implements Consensus {
   readonly #writer: GroupWriter;
   readonly #leases: Leases;
   readonly #reads: Reads;
+  /** Resumes each removal of the last member. */
+  readonly #removals: (() => void)[] = [];
   #timer: Timer | undefined;
   /** Whether the group has seen this process. */
   #hasBegun = false;
@@ -115,7 +117,11 @@ class EtcdConsensus implements Consensus {
 
   async changeMembers(change: MemberChange): Promise<void> {
     requireChange(change);
-    await this.#do({ kind: 'change', change });
+    while (await this.#do({ kind: 'change', change }) === NOT_MADE) {
+      this.#requireRunning();
+      if (this.members().length > 1) continue;
+      await new Promise<void>((resume) => this.#removals.push(resume));
+    }
   }
 
   status(): ConsensusStatus {
@@ -189,6 +195,7 @@ class EtcdConsensus implements Consensus {
       return;
     }
     if (!isMember) void this.#session.end();
+    if (this.#removals.length > 0 && this.members().length > 1) this.#resumeRemovals();
     this.#leases.check();
     this.#reads.check();
     this.#writer.write();
@@ -202,14 +209,19 @@ class EtcdConsensus implements Consensus {
     this.#calls.end(error);
     this.#leases.end(error);
     this.#reads.end(error);
+    this.#resumeRemovals();
     this.#view.history.end();
+  }
+
+  #resumeRemovals(): void {
+    for (const resume of this.#removals.splice(0)) resume();
   }
 
   #requireRoom(): void {
     this.#requireRunning();
     const { pendingMax } = this.#options;
     // One is the node's own, with which it stands for leader.
-    if (this.#calls.size + this.#leases.size <= pendingMax) return;
+    if (this.#calls.size + this.#leases.size + this.#removals.length <= pendingMax) return;
     throw new DistributionError('DISTRIBUTION_PENDING_FULL',
       `${pendingMax} calls and leases of this node wait for etcd`);
   }

@@ -3,6 +3,7 @@
  * knows it. So a transaction whose answer was lost can be sent again, or be made anew once another
  * has come first, and every call takes effect once.
  */
+import { NOT_MADE } from './calls.js';
 import type { Call } from './calls.js';
 import type { GroupView } from './group-view.js';
 import {
@@ -77,7 +78,11 @@ export function transactionOf(
     } else {
       const isMember = 'add' in request.change;
       const other = 'add' in request.change ? request.change.add : request.change.remove;
-      members.set(other, { ...view.member(other), isMember });
+      // Only members write: a group without any would be over for good.
+      const isMade = isMember || [...view.members(), ...members.keys()]
+        .some((each) => each !== other && members.get(each)?.isMember !== false);
+      call.result = isMade ? 0 : NOT_MADE;
+      if (isMade) members.set(other, { ...view.member(other), isMember });
     }
   }
   const self = members.get(id) ?? view.member(id);

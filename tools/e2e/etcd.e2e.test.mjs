@@ -270,6 +270,20 @@ describe.skipIf(isAbsent)('etcd()', () => {
     expect(await stopped).toBe('DISTRIBUTION_STOPPED');
   });
 
+  it('a member that is removed while it starts begins as an observer', async () => {
+    const group = { prefix: newPrefix(), founders: ['a', 'b'] };
+    const a = await node('a', group);
+    let removal;
+    const { url } = await link(servers.endpoints[0], (request) => {
+      if (!request.startsWith('POST /v3/lease/grant')) return false;
+      removal ??= a.changeMembers({ remove: 'b' });
+      return true;
+    });
+    const b = await node('b', { endpoints: [url], retryMs: 20, ...group });
+    await removal;
+    expect(b.status().role).toBe('observer');
+  });
+
   it('DISTRIBUTION_LEASE_QUEUE_FULL: bounds what waits', async () => {
     const queue = await node('a', { prefix: newPrefix(), leaseWaitersMax: 1 });
     const held = await queue.lease('trainer');

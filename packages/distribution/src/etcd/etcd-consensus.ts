@@ -41,6 +41,8 @@ class EtcdConsensus implements Consensus {
   readonly #reads: Reads;
   /** Resumes each removal of the last member. */
   readonly #removals: (() => void)[] = [];
+  /** Ends the wait of a start for a claim that only a member can make. */
+  #onRemoved: () => void = () => undefined;
   #timer: Timer | undefined;
   /** Whether the group has seen this process. */
   #hasBegun = false;
@@ -88,7 +90,8 @@ class EtcdConsensus implements Consensus {
     const standing = this.#leases.stand();
     standing.catch(() => undefined); // it ends with the consensus
     this.#tick();
-    if (this.#view.member(id).isMember) await standing;
+    if (!this.#view.member(id).isMember) return;
+    await Promise.race([standing, new Promise<void>((resolve) => (this.#onRemoved = resolve))]);
   }
 
   async propose(command: Uint8Array): Promise<number> {
@@ -194,7 +197,10 @@ class EtcdConsensus implements Consensus {
         `another process has started as ${id}`));
       return;
     }
-    if (!isMember) void this.#session.end();
+    if (!isMember) {
+      void this.#session.end();
+      this.#onRemoved();
+    }
     if (this.#removals.length > 0 && this.members().length > 1) this.#resumeRemovals();
     this.#leases.check();
     this.#reads.check();

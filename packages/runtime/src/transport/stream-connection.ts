@@ -109,8 +109,11 @@ export class StreamConnection implements Connection {
 
   #takeEnd(end: FramesEnd): void {
     const { frameBytesMax } = this.#options;
-    if (end === 'closed') this.#end(undefined, MARK.closed);
-    else if (end === 'tooLarge') {
+    if (end === 'closed') {
+      // Or Node ends this half with the peer's, whatever still waits for the socket.
+      this.#socket.allowHalfOpen = true;
+      this.#end(undefined, MARK.closed);
+    } else if (end === 'tooLarge') {
       this.#end(frameArrivedTooLarge(this.remote, frameBytesMax), MARK.refused);
     } else {
       this.#ending ??= { cause: frameRefusedTooLarge(this.remote) };

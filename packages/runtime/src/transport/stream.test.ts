@@ -152,6 +152,19 @@ describe('tcpTransport against peers that misbehave', () => {
     for (const socket of sockets) socket.destroy();
   });
 
+  it('TRANSPORT-1: a close comes after what was sent, also when both ends close', async () => {
+    const { listener, accepted } = await tcpListening();
+    const client = observer();
+    const connection = await tcpTransport().connect(listener.address, client);
+    const other = await accepted;
+    const frame = new Uint8Array(4 * 2 ** 20);
+    for (let sent = 0; sent < 8; sent += 1) other.send(frame);
+    other.close();
+    connection.close();
+    await expect(client.closed).resolves.toBe(undefined);
+    expect(client.frames).toBe(8);
+  });
+
   it('ends clients that do not greet in time, and counts them', async () => {
     const { listener } = await tcpListening({ handshakeTimeoutMs: 20 });
     await expect(stranger(listener.address).received).resolves.toBe('');

@@ -125,6 +125,7 @@ export class StreamConnection implements Connection {
   #end(cause: Error | undefined, mark: number): void {
     if (this.#ending !== undefined) return;
     this.#ending = { cause };
+    if (this.#socket.destroyed) return;
     this.#writer.addMark(mark);
     this.#flush();
     this.#expire(this.bufferedBytes);

@@ -101,6 +101,18 @@ describe('tcpTransport against peers that misbehave', () => {
     });
   });
 
+  it('a close after the loss leaves no timer, which would keep the process', async () => {
+    const { listener, server, accepted } = await tcpListening();
+    const { socket } = stranger(listener.address);
+    socket.write(GREETING);
+    const connection = await accepted;
+    socket.resetAndDestroy();
+    await server.closed;
+    const before = process.getActiveResourcesInfo();
+    connection.close();
+    expect(process.getActiveResourcesInfo()).toEqual(before);
+  });
+
   it('outlives a peer that resets the connection before it has greeted', async () => {
     const { listener } = await tcpListening();
     const { socket } = stranger(listener.address);

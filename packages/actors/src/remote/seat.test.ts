@@ -1,4 +1,4 @@
-import { joinCluster, seeds } from '@ganglion/distribution';
+import { joinCluster, seeds, single } from '@ganglion/distribution';
 import { seededRandom } from '@ganglion/runtime';
 import type { Transport } from '@ganglion/runtime/contract';
 import { SimulatedHost, SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
@@ -95,4 +95,22 @@ test('CLUSTER-C5: who keeps asking for a lease without a majority is in line onc
   await time.run(500);
   // Each place in line that nobody waits at takes an epoch, and two entries of the log.
   expect((await leases).map(({ epoch }) => epoch).toSorted()).toEqual([2, 3]);
+});
+
+test('ACTORS_OPTION_INVALID: a node that cannot have a seat frees its storage', async () => {
+  const { clock, timers, run } = virtualTime();
+  const random = seededRandom(1);
+  const network = new SimulatedNetwork({ timers, random });
+  const parts = new SimulatedHost({ name: 'a', clock, timers, network, random }).start();
+  const refusal = joinCluster({
+    ...parts, id: 'a', cluster: 'c', address: 'a', discovery: seeds([]), bootstrap: true,
+    transport: { ...parts.transport, frameBytesMax: 2 ** 20 },
+    consensus: async ({ id }) => single({ id }), probe: { sample: async () => LOAD },
+  }).then((member) => seatIn(member, { ...parts, data: 'a', emit: () => undefined }))
+    .catch((error: unknown) => error);
+  await run(15_000);
+  expect(await refusal).toMatchObject({ code: 'ACTORS_OPTION_INVALID' });
+  const lock = parts.storage.lock('cluster/lock');
+  await run(1_000);
+  expect(await lock).toMatchObject({ kind: 'taken' });
 });

@@ -127,7 +127,7 @@ class MemberSeat implements ClusterSeat {
 }
 
 /**
- * The seat of a system in a cluster, which stops with the system.
+ * The seat of a system in a cluster, which stops with the system, or if it has no seat.
  * @param root as in `ClusterSeat`
  * @throws DistributionError as `links` does; ActorsError ACTORS_OPTION_INVALID for a transport
  *   whose frames have less than 2 MiB
@@ -137,5 +137,10 @@ export async function seatIn(
   components: SeatComponents,
   root?: string,
 ): Promise<ClusterSeat> {
-  return new MemberSeat(cluster, root).open(components);
+  try {
+    return await new MemberSeat(cluster, root).open(components);
+  } catch (error) {
+    await cluster.stop();
+    throw error;
+  }
 }

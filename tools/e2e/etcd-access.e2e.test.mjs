@@ -37,6 +37,12 @@ async function call([endpoint], path, body) {
   expect(await response.json()).toHaveProperty('header');
 }
 
+/** Has etcd take itself for full, or no longer. */
+async function alarm([endpoint], action) {
+  const body = JSON.stringify({ action, memberID: '1', alarm: 'NOSPACE' });
+  await fetch(`${endpoint}/v3/maintenance/alarm`, { method: 'POST', body });
+}
+
 async function fillUp(consensus) {
   for (;;) await consensus.propose(new Uint8Array(200_000));
 }
@@ -150,13 +156,24 @@ describe.skipIf(!present.includes('etcd'))('etcd()', () => {
     const consensus = await node({ endpoints, retryMs: 20 });
     const lease = await consensus.lease('trainer');
     const next = consensus.lease('trainer');
-    const alarm = (action) => fetch(`${endpoints[0]}/v3/maintenance/alarm`,
-      { method: 'POST', body: JSON.stringify({ action, memberID: '1', alarm: 'NOSPACE' }) });
     await consensus.propose(bytes('after the claim'));
-    await alarm('ACTIVATE');
+    await alarm(endpoints, 'ACTIVATE');
     await expect(lease.release()).rejects.toMatchObject(refusal('database space exceeded'));
     expect(lease.isHeld()).toBe(false);
-    await alarm('DEACTIVATE');
+    await alarm(endpoints, 'DEACTIVATE');
     expect((await next).isHeld()).toBe(true);
+  });
+
+  it('stands for leader again after a refusal, although nobody writes', async () => {
+    const { endpoints } = await start();
+    const consensus = await node({ endpoints, retryMs: 20 });
+    await alarm(endpoints, 'ACTIVATE');
+    const claims = { key: base64('/ganglion/claims/'), range_end: base64('/ganglion/claims0') };
+    await call(endpoints, '/v3/kv/deleterange', claims);
+    await expect.poll(() => consensus.status().leader).toBe(undefined);
+    await expect(consensus.propose(bytes('after the claim'))).rejects
+      .toMatchObject(refusal('database space exceeded'));
+    await alarm(endpoints, 'DEACTIVATE');
+    await expect.poll(() => consensus.status().leader).toBe('a');
   });
 });

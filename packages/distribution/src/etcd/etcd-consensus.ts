@@ -162,6 +162,7 @@ class EtcdConsensus implements Consensus {
     this.#timer = timers.after(retryMs, () => this.#tick());
     this.#feed.tick();
     if (this.#view.member(id).isMember) this.#session.tick();
+    this.#leases.tick();
     this.#writer.tick();
     this.#reads.tick();
   }

@@ -105,7 +105,12 @@ export class Leases {
       this.#released.delete(epoch);
       resolve();
     }
-    if (!this.#isStanding) this.stand().catch(() => undefined); // the next change tries again
+    this.tick();
+  }
+
+  /** Stands for leader again: without a leader nothing may ever change the view. */
+  tick(): void {
+    if (!this.#isStanding) this.stand().catch(() => undefined); // the next tick tries again
   }
 
   /** Refuses those that wait; nothing is held any more. */

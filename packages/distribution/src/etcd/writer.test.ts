@@ -103,6 +103,16 @@ it('CONSENSUS-1: rejects nothing that an earlier attempt may still do', async ()
   expect(settled).toHaveLength(1);
 });
 
+it('tells a release of a refusal also while an earlier attempt is in doubt', async () => {
+  const { settled, propose, tick, calls } = member([lost, refused(7)]);
+  await propose();
+  const told: unknown[] = [];
+  calls.add({ kind: 'release', epoch: 1 }, (result) => told.push(result));
+  await tick();
+  expect(told).toEqual([expect.objectContaining({ code: 'DISTRIBUTION_ETCD_REFUSED' })]);
+  expect([settled, calls.size]).toEqual([[], 2]);
+});
+
 it('tries again with another session when its own is over', async () => {
   const { session, settled, propose } = member([refused(NOT_FOUND), done]);
   await propose();

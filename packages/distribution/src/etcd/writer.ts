@@ -70,9 +70,10 @@ export class GroupWriter {
       session.lose(grant);
     } else {
       this.#isResting = true;
-      // An earlier attempt at the same may still take effect.
-      const isOver = isRefused && this.#doubted !== revision;
-      if (isOver) calls.refuse(batch, refusal(prefix, answer.reason));
+      // An earlier attempt at the same may still take effect, which only a release is meant to.
+      const told = batch.filter(({ request }) =>
+        this.#doubted !== revision || request.kind === 'release');
+      if (isRefused) calls.refuse(told, refusal(prefix, answer.reason));
     }
     this.write();
   }

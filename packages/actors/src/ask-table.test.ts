@@ -130,6 +130,16 @@ describe('AskTable', () => {
     expect([wrong, table.pending]).toEqual([[], 0]);
   });
 
+  test.each([1, -1])('ASK-3: no ask looks at all the time-outs before it (step %i)', (step) => {
+    const count = 2 ** 15;
+    const { table } = tableOf(count);
+    const before = process.cpuUsage();
+    for (let n = 0; n < count; n++) enter(table, 100_000 + n * step);
+    // Microseconds: less than 6 ns for each of the 2^29 looks.
+    expect(process.cpuUsage(before).user).toBeLessThan(3_000_000);
+    expect(table.pending).toBe(count);
+  });
+
   test('ACTORS_ASK_LIMIT: names the limit', () => {
     const { table } = tableOf(2);
     enter(table, 100);

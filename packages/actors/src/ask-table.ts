@@ -21,8 +21,8 @@ import { MAX_PENDING_ASKS } from './limits.js';
 
 const COARSE_MS = 1;
 const PLACES_MIN = 256;
-/** Time-outs that are remembered though no ask uses them. */
-const LINES_MAX = 64;
+/** Time-outs that are remembered though no ask uses them, or as many as were in use. */
+const LINES_KEPT = 64;
 
 /** What an ask asks for; `Q` is the thread's own. */
 export interface Questions<Q> {
@@ -74,6 +74,7 @@ export class AskTable<Q> {
   private waiting = 0;
   private number: number;
   private readonly lines = new Map<number, Line<Q>>();
+  private linesMax = LINES_KEPT;
   /** Those without a deadline so far. */
   private readonly fresh: Line<Q> = { timeoutMs: 0, first: undefined, last: undefined };
   private timer: Timer | undefined = undefined;
@@ -131,7 +132,7 @@ export class AskTable<Q> {
       append(placed, this.lineOf(placed.ask.timeoutMs));
       earliestMs = Math.min(earliestMs, placed.deadlineMs);
     }
-    if (earliestMs < this.timerDueMs) this.arm(nowMs);
+    if (earliestMs < this.timerDueMs) this.arm(earliestMs, nowMs);
   }
 
   /** Removes an ask that will not be settled, because its message was never sent. */
@@ -222,35 +223,34 @@ export class AskTable<Q> {
   private lineOf(timeoutMs: number): Line<Q> {
     const known = this.lines.get(timeoutMs);
     if (known !== undefined) return known;
-    if (this.lines.size >= LINES_MAX) {
+    if (this.lines.size >= this.linesMax) {
       for (const [key, { first }] of this.lines) if (first === undefined) this.lines.delete(key);
+      this.linesMax = Math.max(LINES_KEPT, 2 * this.lines.size);
     }
     const line: Line<Q> = { timeoutMs, first: undefined, last: undefined };
     this.lines.set(timeoutMs, line);
     return line;
   }
 
-  private arm(nowMs: number): void {
+  private arm(dueMs: number, nowMs: number): void {
     this.timer?.cancel();
     this.timer = undefined;
-    this.timerDueMs = Infinity;
-    for (const { first } of this.lines.values())
-      if (first !== undefined) this.timerDueMs = Math.min(this.timerDueMs, first.deadlineMs);
-    if (this.timerDueMs === Infinity) return;
-    this.timer = this.timers.after(Math.max(COARSE_MS, this.timerDueMs - nowMs), () =>
-      this.expire(),
-    );
+    this.timerDueMs = dueMs;
+    if (dueMs === Infinity) return;
+    this.timer = this.timers.after(Math.max(COARSE_MS, dueMs - nowMs), () => this.expire());
   }
 
   private expire(): void {
     const nowMs = this.clock.monotonicMs();
+    let dueMs = Infinity;
     for (const [timeoutMs, line] of this.lines) {
       while (line.first !== undefined && line.first.deadlineMs <= nowMs) {
         this.reject(line.first.ask.ticket, (subject) =>
           new ActorsError('ACTORS_ASK_TIMEOUT', `${subject} did not reply within ${timeoutMs} ms`));
       }
+      dueMs = Math.min(dueMs, line.first?.deadlineMs ?? Infinity);
     }
-    this.arm(nowMs);
+    this.arm(dueMs, nowMs);
   }
 }
 

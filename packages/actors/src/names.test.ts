@@ -247,6 +247,16 @@ describe('waits for a name', () => {
     );
   });
 
+  test('failAll leaves no wait on the memory, which would keep it for ever', async () => {
+    const { main, memory, spawn } = started();
+    const registered = memory.region.plan.sections.system.word + SystemBlock.word.namesRegistered;
+    main.names.register('a', spawn(0, Counter));
+    await main.names.whenRegistered('a', Counter);
+    main.names.failAll(() => new ActorsError('ACTORS_SYSTEM_STOPPED', 'stopped'));
+    await setImmediate();
+    expect(Atomics.notify(main.words, registered)).toBe(0);
+  });
+
   test('an actor has all of it as `self`', async () => {
     const system = started();
     const seeker = system.spawn(1, Seeker);

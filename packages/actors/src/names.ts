@@ -135,6 +135,8 @@ export class Names implements NameRegistry {
   /** Settles all waits, and refuses those from now on. */
   failAll(error: () => ActorsError): void {
     this.#asks.failAll(error);
+    // V8 keeps a wait that never ends, and with it the whole memory of the system.
+    Atomics.notify(this.#words, this.#table.registered);
   }
 
   /** Frees the names of an actor of this thread that has ended. */

@@ -125,19 +125,22 @@ export class DeviceContext {
       const message = `program ${id} is one more than the ${PROGRAMS_MAX} that a context holds`;
       throw new GpuError('GPU_OPTION_INVALID', message);
     }
-    const slots = bindings.map((set) => set.map((block) => this.#slotAt(block)));
-    const executable = this.#compileFor(id, program);
-    programs.get(id)?.executable.release();
-    programs.set(id, { executable, bindings: slots });
-    return { temporaryBytes: executable.temporaryBytes };
+    try {
+      const slots = bindings.map((set) => set.map((block) => this.#slotAt(block)));
+      const executable = this.#compileFor(id, program);
+      this.#release(id);
+      programs.set(id, { executable, bindings: slots });
+      return { temporaryBytes: executable.temporaryBytes };
+    } finally {
+      this.#freeUnbound();
+    }
   }
 
   /** False if there is no such program. */
   unload(id: number): boolean {
-    const loaded = this.#programs.get(id);
-    this.#programs.delete(id);
-    loaded?.executable.release();
-    return loaded !== undefined;
+    const wasLoaded = this.#release(id);
+    this.#freeUnbound();
+    return wasLoaded;
   }
 
   /** Returns when the results are there; false if program or bindings are not loaded. */
@@ -170,12 +173,29 @@ export class DeviceContext {
     return { code, message: `${name} (${info.name}), context ${generation}: ${message}` };
   }
 
+  #release(id: number): boolean {
+    const loaded = this.#programs.get(id);
+    this.#programs.delete(id);
+    loaded?.executable.release();
+    return loaded !== undefined;
+  }
+
+  /** Where a device does not share the host's memory, each place has a copy in its own. */
+  #freeUnbound(): void {
+    const bound = new Set([...this.#programs.values()].flatMap(({ bindings }) => bindings.flat()));
+    for (const [key, slot] of this.#wrapped) {
+      if (bound.has(slot)) continue;
+      this.#wrapped.delete(key);
+      this.#backend.free(slot);
+    }
+  }
+
   #compileFor(id: number, program: Program): Executable {
     try {
       return this.#backend.compile(program);
     } catch (error) {
       const isFull = error instanceof GpuError && error.code === 'GPU_OUT_OF_MEMORY';
-      if (!isFull || !this.unload(id)) throw error;
+      if (!isFull || !this.#release(id)) throw error;
       return this.#backend.compile(program);
     }
   }

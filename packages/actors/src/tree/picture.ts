@@ -20,6 +20,7 @@ export interface PictureNode {
 
 /** See the file's header. */
 export class TreePicture {
+  /** One that has ended stays until another supervisor has its block. */
   readonly #roots = new Map<string, PictureNode>();
   /** By the index of the block, so that there are no more than blocks. */
   readonly #supervisors = new Map<number, PictureNode>();
@@ -54,7 +55,10 @@ export class TreePicture {
     const node = known ?? { id, kind: subject, words, children: new Map(), spec: undefined };
     node.words = words;
     parent?.children.set(id, node);
-    if (subject === 'supervisor') this.#supervisors.set(indexOfId(words.low), node);
+    if (subject !== 'supervisor') return;
+    const ended = this.#supervisors.get(indexOfId(words.low));
+    if (ended !== undefined && this.#roots.get(ended.id) === ended) this.#roots.delete(ended.id);
+    this.#supervisors.set(indexOfId(words.low), node);
   }
 }
 

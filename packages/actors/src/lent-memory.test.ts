@@ -110,3 +110,25 @@ test.each([
   expect(kept).toEqual([Uint8Array.of(1), Uint8Array.of(2)]);
   expect(system.workers[0]?.thread.references.lent.isLending).toBe(false);
 });
+
+export const Ticker = actor(import.meta.url, 'Ticker', {
+  init: () => ({}),
+  messages: { begin: {}, tick: lentValue<Uint8Array>() },
+  receive: {
+    begin: (self): void => void self.every(10, self.ref).tick(new Uint8Array(LARGE).fill(1)),
+    tick: (_, message) => void kept.push(message.value.slice()),
+  },
+});
+
+test('LENT-2: memory is back after each message of an interval, whose slot stays', async () => {
+  kept.length = 0;
+  const system = steppedSystem({ behaviours: [Ticker], workers: 1 });
+  system.spawn(0, Ticker).tell.begin();
+  await system.settle();
+  for (const ticks of [1, 2]) {
+    await system.time.run(10);
+    await system.settle();
+    expect(kept.map((bytes) => bytes[LARGE - 1])).toEqual(Array(ticks).fill(1));
+    expect(system.workers[0]?.thread.references.lent.isLending).toBe(false);
+  }
+});

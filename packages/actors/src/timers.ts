@@ -166,6 +166,7 @@ export class ActorTimers {
     }
     words[at + plain.queued] = 0;
     words[this.headerOf(slot) + TO_LOW] = 0;
+    this.thread.references.lent.end(slot);
     return true;
   }
 

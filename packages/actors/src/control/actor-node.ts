@@ -20,6 +20,7 @@ export class ActorNode implements Node {
   readonly parent: Parent;
   readonly failures: RecentTimes = new RecentTimes();
   restarts = 0;
+  exits = 0;
   readonly #actors: SupervisedActors;
   readonly #actor: PlannedActor;
   #id: IdWords = NOBODY;
@@ -90,6 +91,7 @@ export class ActorNode implements Node {
   /** The actor is down. */
   exited(ending: Ending): void {
     if (this.#state === 'lost') return;
+    this.exits += 1;
     const wasStarting = this.#state === 'starting';
     const { stopping } = this;
     this.#state = 'down';

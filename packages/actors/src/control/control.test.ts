@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import { CONTROL_THREAD } from '../phases.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedSystem } from '../testing/index.js';
 import type { SteppedSystem } from '../testing/index.js';
+import { SteppedControl } from '../testing/stepped-control.js';
+import { ActorThread } from '../thread.js';
 
 /** What other threads do during the turn that fails. */
 let meanwhile = (): void => undefined;
@@ -52,4 +55,42 @@ test.each([
   await system.settle();
   expect(system.events.filter(({ kind }) => kind === 'escalation')).toEqual([]);
   expect([a.incarnation, b.incarnation, b.running]).toEqual([2, 2, true]);
+});
+
+const ends: string[] = [];
+
+/** Its terminate never ends. */
+const Slow = actor(import.meta.url, 'Slow', {
+  init: (_self, name: string) => name,
+  messages: {},
+  receive: {},
+  terminate: ({ state }) => new Promise<void>(() => void ends.push(state)),
+});
+
+test('a kill that was answered does not cut short the stop of a later incarnation', async () => {
+  const system = steppedSystem({ behaviours: [Slow] });
+  const { main, time } = system;
+  const { memory, clock, timers, random, askTimeoutMs } = main;
+  const parts = { memory, clock, timers, random, askTimeoutMs, index: CONTROL_THREAD };
+  const control = new SteppedControl({
+    main, thread: new ActorThread(parts), takeWorker: () => 0, onEvent: () => undefined,
+    place: undefined,
+  });
+  const pass = async (ms: number): Promise<void> => {
+    await time.run(ms);
+    for (let round = 0; round < 10; round++) {
+      for (const end of control.ends) end.step();
+      await system.settle();
+    }
+  };
+  const children = [child('a', Slow, 'a'), child('b', Slow, 'b', { shutdownMs: 8_000 })];
+  const started = control.trees.supervise('T', supervisor({ children }));
+  await pass(0);
+  system.exit((await started).ref('b'), 'shutdown');
+  for (const ms of [0, 8_000]) await pass(ms);
+  control.post({ kind: 'stop' });
+  for (const ms of [0, 7_999]) await pass(ms);
+  expect(ends).toEqual(['b', 'b']);
+  await pass(1);
+  expect(ends).toEqual(['b', 'b', 'a']);
 });

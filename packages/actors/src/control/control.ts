@@ -353,8 +353,9 @@ export class Control implements SupervisedActors {
 
   /** While the system stops, a kill that nobody answers ends the wait for it. */
   #boundKill(node: ActorNode): void {
+    const { exits } = node;
     this.timers.after(STOP_LIMIT_MS, () => {
-      if (!node.stopping) return;
+      if (!node.stopping || node.exits !== exits) return;
       if (this.#stopping === undefined) this.#boundKill(node);
       else node.lost();
     });

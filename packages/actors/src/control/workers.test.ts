@@ -5,6 +5,7 @@ import { actor } from '../behaviour.js';
 import type { SystemEvent } from '../contract/system.js';
 import { u32 } from '../kinds.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
+import { MAX_WORKERS } from '../limits.js';
 import { CONTROL_THREAD } from '../phases.js';
 import type { FromWorker, ToWorker, WorkerData } from '../protocol.js';
 import { MARKED } from '../ready-mark.js';
@@ -30,7 +31,7 @@ interface Played {
 }
 
 /** Two workers of played threads, both ready; each look finds its actor unless it is elusive. */
-function staged() {
+function staged(seed = 0) {
   const system = steppedSystem({ behaviours: [Idle], workers: 2 });
   const { memory, time } = system;
   const actors = [0, 1].map((worker) => system.spawn(worker, Idle, {}).id.index);
@@ -58,7 +59,7 @@ function staged() {
     return { id: started.length, post, terminate };
   };
   const fixed = {
-    sizes: memory.sizes, shared: memory.region.memory, arenas: [], seed: 0, askTimeoutMs: 1_000,
+    sizes: memory.sizes, shared: memory.region.memory, arenas: [], seed, askTimeoutMs: 1_000,
     checks: 'development', cpus: [], scheduling: { reductions: 2_000, stealThreshold: 3 },
     outside: { cluster: undefined, pinning: undefined, scheduler: undefined, tracer: undefined },
   } as const;
@@ -211,4 +212,10 @@ test('WORKERS-7: a successor that is ready when it is being ended runs no turn',
   expect(started[3]?.data.death).toEqual(started[2]?.data.death);
   started[3]?.say({ kind: 'ready' });
   expect(started.map(({ heard }) => heard)).toEqual([[], [], [], ['run']]);
+});
+
+test('a successor has a seed that can be one, also in a system with the largest', () => {
+  const { started } = staged(Number.MAX_SAFE_INTEGER - MAX_WORKERS - 1);
+  started[0]?.exit();
+  expect(started.map(({ data }) => Number.isSafeInteger(data.seed))).toEqual([true, true, true]);
 });

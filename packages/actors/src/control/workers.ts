@@ -48,6 +48,7 @@ const STUCK_SUCCESSORS_MAX = 3;
 const LOOKS_MAX = 100;
 const LOOKS_PAUSE_MS = 100;
 const SEED_STEP = 2 ** 16;
+const SEEDS = Number.MAX_SAFE_INTEGER + 1;
 
 /** What the workers need of the control thread. */
 export interface WorkersParts {
@@ -147,7 +148,7 @@ export class Workers {
       sizes,
       shared,
       arenas,
-      seed: seed + 1 + worker + (death === undefined ? 0 : SEED_STEP * this.#deaths),
+      seed: (seed + 1 + worker + (death === undefined ? 0 : SEED_STEP * this.#deaths)) % SEEDS,
       askTimeoutMs,
       checks,
       outside,

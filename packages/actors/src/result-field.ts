@@ -25,11 +25,11 @@ export function checkedResult(
 function passedAs(thread: ActorThread, kind: FieldKind['kind'], result: unknown): unknown {
   switch (kind) {
     case 'u8':
-      return (result as number) >>> 0 === result && result < 256 ? result : undefined;
+      return typeof result === 'number' && (result & 255) === result ? result : undefined;
     case 'u32':
-      return (result as number) >>> 0 === result ? result : undefined;
+      return typeof result === 'number' && result >>> 0 === result ? result : undefined;
     case 'i32':
-      return ((result as number) | 0) === result ? result : undefined;
+      return typeof result === 'number' && (result | 0) === result ? result : undefined;
     case 'f32':
       return typeof result === 'number' ? Math.fround(result) : undefined;
     case 'f64':

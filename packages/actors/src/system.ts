@@ -363,10 +363,11 @@ class MainSystem implements ActorSystem {
   }
 
   #fail(text: string): void {
-    if (this.#state === 'running' && this.#isReady) this.options.onEvent({ kind: 'ended', text });
+    const isNews = this.#state === 'running' && this.#isReady;
     this.#onReady?.reject(new ActorsError('ACTORS_SYSTEM_STOPPED', text));
     this.#end(text);
     void this.#control.terminate();
+    if (isNews) this.options.onEvent({ kind: 'ended', text });
   }
 
   /** Settles asks as their replies come, and tells as there is room. */

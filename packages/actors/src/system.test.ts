@@ -48,3 +48,11 @@ test('a system that has lost its control thread ends, also if onEvent throws', a
   await expect(asked).rejects.toMatchObject({ code: 'ACTORS_SYSTEM_STOPPED' });
   await system.stop();
 });
+
+test('a start that fails closes the tracer of the main thread', async () => {
+  let closes = 0;
+  const close = (): void => void (closes += 1);
+  const { made } = played({ kind: 'failed', text: 'no worker' }, () => undefined, { close });
+  await expect(made).rejects.toThrow('no worker');
+  expect(closes).toBe(1);
+});

@@ -82,7 +82,10 @@ export async function createActorSystem(
   const runtime = components.runtime ?? nodeRuntime();
   const machine = { workers: runtime.threads.cpuCount, seed: runtime.random.u32() };
   const system = new MainSystem(resolveActorSystemOptions(options, machine), runtime, components);
-  await system.started;
+  await system.started.catch(async (error: unknown) => {
+    await system.stop();
+    throw error;
+  });
   workerKills.set(system, (worker) => system.killWorker(worker));
   return system;
 }

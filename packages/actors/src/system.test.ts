@@ -56,3 +56,15 @@ test('a start that fails closes the tracer of the main thread', async () => {
   await expect(made).rejects.toThrow('no worker');
   expect(closes).toBe(1);
 });
+
+test('TRACING-3: onEvent is not told of a failed tracer in the midst of a send', async () => {
+  const kinds: string[] = [];
+  const onEvent = ({ kind }: SystemEvent): void => void kinds.push(kind);
+  const { made, control } = played({ kind: 'ready' }, onEvent, { sent: fails });
+  const system = await made;
+  system.spawn(Branch).tell.grow();
+  expect(kinds).toEqual([]);
+  await Promise.resolve();
+  expect(kinds).toEqual(['tracerFailed']);
+  control.onExit(1);
+});

@@ -137,7 +137,7 @@ class MainSystem implements ActorSystem {
     this.#thread = threadFor(
       { memory, index: MAIN_THREAD, clock, timers, random, askTimeoutMs: options.askTimeoutMs },
       { tracer: components.tracer, worker: undefined },
-      (event) => options.onEvent(event),
+      (event) => queueMicrotask(() => options.onEvent(event)), // A throw must not fail a send.
     );
     this.#sleeper = new Sleeper(this.#thread);
     this.#trees = new Trees({

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { earlierTermScene } from '../fixtures/raft-scenes.js';
 import { among, RaftWire } from '../fixtures/raft-wire.js';
 import type { Lets } from '../fixtures/raft-wire.js';
+import type { RaftMessage } from './contract.js';
 import { RaftNode } from './raft-node.js';
 
 const THREE = ['a', 'b', 'c'] as const;
@@ -51,6 +52,25 @@ describe('CLUSTER-C7: elections', () => {
       return node.ready()?.messages[0];
     });
     expect(answers).toMatchObject([{ granted: false }, { granted: true }]);
+  });
+
+  it('a candidate counts no votes by a configuration that it has fetched since it stood', () => {
+    const wire = new RaftWire(RaftNode, [...THREE, 'd', 'e']);
+    const late: RaftMessage[] = [];
+    wire.tick('b', 19, (message) => {
+      if (message.kind === 'voteReply' && !message.pre) late.push(message);
+      return ('pre' in message && message.pre) || message.to === 'e';
+    });
+    expect(late).toMatchObject([{ from: 'e', term: 1, granted: true }]);
+    wire.tick('a', 19, among('a', 'c', 'd'));
+    wire.node('a').reconfigure(['a', 'b', 'e'], []);
+    wire.tick('a', 2, among('a', 'c', 'd', 'e'));
+    wire.node('b').fetch('e', false);
+    wire.settle(among('b', 'e'));
+    for (const message of late) wire.node('b').step(message);
+    expect(['a', 'b'].map((id) => wire.node(id).status)).toMatchObject([
+      { role: 'leader', term: 1, committed: 3 }, { role: 'follower', term: 1, committed: 3 },
+    ]);
   });
 
   it('a leader that hears of no majority steps down', () => {

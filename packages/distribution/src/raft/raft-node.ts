@@ -243,8 +243,11 @@ export class RaftNode {
   #learn({ term, leader, snapshot, entries }: MessageOf<'fetched'>): void {
     if (term > this.#hardState.term) this.#follow(term, undefined);
     if (this.#leader !== undefined) return;
+    const { latest } = this.#log;
     if (snapshot !== undefined) this.#take(snapshot);
     this.#log.learn(entries);
+    // Votes that lost this term's election may be a majority of the voters that its winner chose.
+    if (this.#log.latest !== latest) this.#election = undefined;
     const isNews = leader !== undefined && leader !== this.id && term === this.#hardState.term;
     if (isNews && !this.#isMember()) this.#hear(leader);
   }
@@ -318,10 +321,9 @@ export class RaftNode {
     const outcome = outcomeOf(this.#log.latest.configuration, votes);
     if (outcome === 'open') return;
     this.#election = undefined;
-    if (outcome === 'won') {
-      if (pre) this.#stand(false, transfer);
-      else this.#lead();
-    }
+    if (outcome === 'lost') return;
+    if (pre) this.#stand(false, transfer);
+    else this.#lead();
   }
 
   #lead(): void {

@@ -120,11 +120,28 @@ describe('CLUSTER-C7: raft()', () => {
   });
 
   it('a follower that removes itself hears that it is done', async () => {
-    const { member, pass } = await founded(THREE);
+    const { member, pass, time } = await founded(THREE);
     await pass(member('a').propose(bytes('1')));
     const remove = THREE.find((id) => member(id).status().role === 'follower') ?? '';
     await pass(member(remove).changeMembers({ remove }));
     expect(member(remove).members().toSorted()).toEqual(THREE.filter((id) => id !== remove));
+    await time.run(2_000);
+    await pass(member(remove).changeMembers({ remove }));
+  });
+
+  it.each([
+    [{ remove: 'd' }, THREE],
+    [{ add: 'e' }, [...THREE, 'd', 'e']],
+  ])('a restarted member does not take %o for done by an old list', async (change, ids) => {
+    const { members, member, pass } = await founded(THREE);
+    for (const each of [{ add: 'e' }, { remove: 'e' }, { add: 'd' }]) {
+      await pass(member('a').changeMembers(each));
+    }
+    await members.stop('b');
+    const b = await members.start('b');
+    await pass(b.changeMembers(change));
+    await pass(b.read());
+    expect(b.members().toSorted()).toEqual(ids);
   });
 
   it('ELECTORATE-1: members that never ran stop nothing, and vote when they do run', async () => {

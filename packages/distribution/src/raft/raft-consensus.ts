@@ -154,8 +154,9 @@ export class RaftConsensus implements Consensus {
   }
 
   async changeMembers(change: MemberChange): Promise<void> {
-    this.#requireRunning();
     requireChange(change);
+    await this.read(); // or a configuration of the past might be taken for the decision
+    this.#requireRunning();
     if (satisfies(this.#configuration, change)) return;
     await new Promise<void>((resolve, reject) => {
       this.#changes.add(change, resolve, reject);
@@ -238,11 +239,11 @@ export class RaftConsensus implements Consensus {
     if (source !== undefined) this.#node.fetch(source, isWaiting);
   }
 
-  /** No leader tells a member of its own removal: who waits for a change asks the others. */
+  /** No leader tells a member of its removal: who reads or waits for a change asks the others. */
   #contacts(): readonly string[] {
     const { id, contacts } = this.#options;
     const known = contacts();
-    if (known.length > 0 || this.#changes.waiting.length === 0) return known;
+    if (known.length > 0 || this.#reads.size + this.#changes.waiting.length === 0) return known;
     return this.members().filter((member) => member !== id);
   }
 

@@ -407,6 +407,17 @@ describe('CLUSTER-C6: leases', () => {
     }
   });
 
+  it('are refused for a name that no frame holds, or that is none; the group goes on', async () => {
+    const { leader, member, pass } = await founded(THREE);
+    const leading = member(await leader());
+    for (const name of ['x'.repeat(2 ** 24), undefined as never]) {
+      await expect(pass(leading.lease(name))).rejects.toMatchObject({
+        code: 'DISTRIBUTION_OPTION_INVALID',
+      });
+    }
+    expect(await pass(leading.lease('x'.repeat(1_024)))).toMatchObject({ epoch: 1 });
+  });
+
   it('are released though no more calls may wait', async () => {
     const { member, pass } = await founded(['a'], { pendingMax: 2 });
     const lease = await pass(member('a').lease('trainer'));

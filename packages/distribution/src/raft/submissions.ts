@@ -4,7 +4,7 @@
  */
 import { ByteWriter, decode, encode } from '../binary.js';
 import { DistributionError } from '../errors.js';
-import { requireCommand } from '../options.js';
+import { requireCommand, requireText } from '../options.js';
 import { commandForm } from './forms.js';
 import type { GroupCommand, Session } from './group-state.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
@@ -46,6 +46,9 @@ const NOBODY: Session = { node: '', boot: 0 };
 
 /** Until everything is passed to the same leader again: a connection may have broken. */
 const PATIENCE_TICKS = 40;
+
+/** Of a lease: its name is in an entry, and in each snapshot while it is held. */
+const NAME_LENGTH_MAX = 1_024;
 
 /** See the file's header. */
 export class Submissions {
@@ -123,10 +126,13 @@ export class Submissions {
   /**
    * Gives the caller the epoch of a lease, or a number without meaning. There is always room for a
    * renewal, and for giving a lease up: the session would else keep it for nobody.
-   * @throws DistributionError DISTRIBUTION_PENDING_FULL
+   * @throws DistributionError DISTRIBUTION_OPTION_INVALID, DISTRIBUTION_PENDING_FULL
    */
   add(content: Content, caller: Caller): void {
-    if (content.kind === 'acquire') this.#requireRoom();
+    if (content.kind === 'acquire') {
+      requireText('name', content.name, NAME_LENGTH_MAX);
+      this.#requireRoom();
+    }
     this.#closeBatch();
     this.#calls += 1;
     this.#issue(content, this.#options.clock.monotonicMs(), [caller]);

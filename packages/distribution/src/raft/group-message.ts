@@ -1,4 +1,5 @@
 /** What members of a group tell each other. */
+import type { Transport } from '@ganglion/runtime/contract';
 import type { Form } from '../binary.js';
 import {
   bytes, count, decode, encode, flag, listOf, oneOf, optional, text,
@@ -7,6 +8,7 @@ import type { MemberChange } from '../contract.js';
 import type { RaftMessage } from './contract.js';
 import { commandForm, entryForm, snapshotForm } from './forms.js';
 import { inParts } from './in-parts.js';
+import { raftNodeDefaults } from './options.js';
 
 /** Raft's messages, and what a leader is asked for. */
 export type GroupMessage =
@@ -15,12 +17,18 @@ export type GroupMessage =
   | { readonly kind: 'submit'; readonly to: string; readonly commands: readonly Uint8Array[] }
   | { readonly kind: 'change'; readonly to: string; readonly change: MemberChange };
 
-/** Of commands in one message to the leader. */
-const SUBMIT_BYTES_MAX = 1_048_576;
+/** Of the commands in one message. In an entry, the smallest takes twice its bytes. */
+export function partBytesOf({ frameBytesMax }: Transport): number {
+  return Math.min(raftNodeDefaults.appendBytesMax, Math.floor(frameBytesMax / 4));
+}
 
 /** The messages that bring commands to a leader, in order. */
-export function submitsOf(to: string, commands: readonly Uint8Array[]): readonly GroupMessage[] {
-  return inParts(commands, ({ length }) => length, SUBMIT_BYTES_MAX)
+export function submitsOf(
+  to: string,
+  commands: readonly Uint8Array[],
+  transport: Transport,
+): readonly GroupMessage[] {
+  return inParts(commands, ({ length }) => length, partBytesOf(transport))
     .map((part) => ({ kind: 'submit', to, commands: part }));
 }
 

@@ -170,6 +170,17 @@ describe('CLUSTER-C7: raft()', () => {
     expect(await pass(commandsOf(member('b'), 20))).toEqual(commands);
   });
 
+  it.each(['leader', 'follower'])('commits a burst of a %s that no frame holds', async (role) => {
+    const { leader, member, pass } = await founded(THREE, {
+      transport: memoryTransport({ frameBytesMax: 65_536 }),
+      commandBytesMax: 8_192, retainedBytesMax: 32_768, retainedMax: 512,
+    });
+    await leader();
+    const proposer = member(THREE.find((id) => member(id).status().role === role) ?? '');
+    const proposed = Array.from({ length: 9 }, () => proposer.propose(new Uint8Array(8_192)));
+    expect(await pass(Promise.all(proposed))).toEqual(proposed.map((_, at) => at + 1));
+  });
+
   it('without a majority calls wait, and are done once there is one', async () => {
     const { members, group, member, pass, time } = await founded(THREE);
     await pass(member('a').read());

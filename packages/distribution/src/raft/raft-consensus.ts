@@ -18,7 +18,7 @@ import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js'
 import { Electorate } from './electorate.js';
 import { commandForm, encodeGroup, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
-import { decodeMessage, encodeMessage, submitsOf } from './group-message.js';
+import { decodeMessage, encodeMessage, partBytesOf, submitsOf } from './group-message.js';
 import type { Effect } from './group-state.js';
 import { GroupState } from './group-state.js';
 import { HeldLeases } from './held-leases.js';
@@ -91,7 +91,8 @@ export class RaftConsensus implements Consensus {
     this.#submissions = new Submissions(options);
     this.#submissions.begin({ node: id, boot });
     this.#configuration = stored.snapshot.configuration;
-    this.#node = new RaftNode({ id, random, trailingEntries, joinedEntry }, stored);
+    const appendBytesMax = partBytesOf(transport);
+    this.#node = new RaftNode({ id, random, trailingEntries, joinedEntry, appendBytesMax }, stored);
     this.#links = new MessageLinks<GroupMessage>({
       transport, clock, addressOf, encode: encodeMessage,
       decode: (frame) => scrutinised(decodeMessage(frame), this.#node),
@@ -249,11 +250,9 @@ export class RaftConsensus implements Consensus {
 
   #pass(leader: string, commands: readonly Uint8Array[]): void {
     if (commands.length === 0) return;
-    if (leader === this.#options.id) {
-      for (const command of commands) attempt(() => this.#node.propose(command));
-      return;
-    }
-    for (const message of submitsOf(leader, commands)) this.#send(message);
+    const { id, transport } = this.#options;
+    if (leader === id) for (const command of commands) attempt(() => this.#node.propose(command));
+    else for (const message of submitsOf(leader, commands, transport)) this.#send(message);
   }
 
   #send(message: GroupMessage): void {

@@ -46,8 +46,8 @@ export class ClusterNode implements Cluster {
   readonly #reporter: LoadReporter;
   readonly #check: RegistryCheck;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
-  /** Starts whose silence has lasted long enough for their removal. */
-  readonly #due = new Set<string>();
+  /** By id, the start whose silence has lasted long enough for its removal. */
+  readonly #due = new Map<string, number>();
   readonly #heardMs = new Map<string, number>();
   #self: RegisteredNode | undefined;
   #isLeaving = false;
@@ -97,7 +97,7 @@ export class ClusterNode implements Cluster {
       isCurrent: () => log.index >= consensus.status().committedIndex,
       propose: (command) => consensus.propose(encodeCommand(command)),
       isAlive: (id) => this.#roll.isAlive(id),
-      isDue: ({ boot }) => this.#due.has(boot),
+      isDue: (node) => this.#due.get(node.id) === node.start,
       isMet: (node) => isMet(node, swim.member(node.id)),
     });
   }
@@ -321,12 +321,14 @@ export class ClusterNode implements Cluster {
     const isMember = node !== undefined && node.start === startOf(incarnation);
     if (id === this.#parts.options.id && kind === 'removed') this.#end();
     else if (kind === 'removalDue') {
-      if (isMember) this.#due.add(node.boot);
+      // It is told once, perhaps before this node has read of that start's join.
+      this.#due.set(id, startOf(incarnation));
       // Whoever has not become a member while there is a leader is forgotten without a decision.
-      else if (this.#parts.consensus.status().leader !== undefined) this.#forget(id);
-    } else if (node !== undefined) {
+      if (!isMember && this.#parts.consensus.status().leader !== undefined) this.#forget(id);
+    } else if (node === undefined) this.#due.delete(id);
+    else {
       if (kind === 'alive') {
-        this.#due.delete(node.boot);
+        this.#due.delete(id);
         this.#heardMs.set(id, this.#parts.options.clock.monotonicMs());
       }
       this.#roll.refresh(node, this.#parts.swim.member(id));
@@ -343,7 +345,7 @@ export class ClusterNode implements Cluster {
       if (isSelf) this.#comeback.resolve();
       return;
     }
-    this.#due.delete(node.boot);
+    if (this.#due.get(node.id) === node.start) this.#due.delete(node.id);
     this.#heardMs.delete(node.id);
     this.#board.forget(node.id);
     if (isSelf) {

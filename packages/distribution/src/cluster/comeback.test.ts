@@ -1,9 +1,11 @@
 /** Nodes that start again, and what they refuse or say then. */
 import { memoryStorage } from '@ganglion/runtime';
 import { expect, it, vi } from 'vitest';
+import type { Committed, ConsensusStatus } from '../contract.js';
 import { ClusterMachines } from '../fixtures/cluster-machines.js';
 import { single } from '../single/single.js';
 import type { Cluster } from './cluster.js';
+import { ConsensusFacade } from './consensus-facade.js';
 import { seeds } from './discovery.js';
 import type { ClusterOptions } from './options.js';
 
@@ -108,6 +110,39 @@ it('a node that waits in vain for the registry of another leaves no timer behind
   });
   await machines.time.run(5_000);
   expect(machines.time.pending).toBe(0);
+});
+
+it('a start that fell silent before the next leader had read of its join is removed', async () => {
+  const machines = new ClusterMachines();
+  const log = single({ id: 'a' });
+  let held: (() => void)[] | undefined;
+  class Lagging extends ConsensusFacade {
+    override async *committed(from: number): AsyncGenerator<Committed, void> {
+      for await (const each of super.committed(from)) {
+        if (held !== undefined) await new Promise<void>((resolve) => held?.push(resolve));
+        yield each;
+      }
+    }
+
+    override status(): ConsensusStatus {
+      const status = super.status();
+      return held === undefined ? status : { ...status, role: 'follower', leader: undefined };
+    }
+  }
+  const founding = { bootstrap: true, consensus: async () => new Lagging(log) };
+  const a = await machines.pass(machines.join('a', founding));
+  const joining = { consensus: async () => new ConsensusFacade(log) };
+  await machines.pass((await machines.pass(machines.join('b', joining))).stop());
+  await machines.crash('b');
+  const resumes: (() => void)[] = (held = []);
+  const b = await machines.pass(machines.join('b', joining));
+  await machines.time.run(2_000);
+  await machines.pass(b.stop());
+  await machines.time.run(30_000);
+  held = undefined;
+  for (const resume of resumes) resume();
+  await machines.time.run(90_000);
+  expect(a.nodes().map(({ id, start, state }) => [id, start, state])).toEqual([['a', 1, 'alive']]);
 });
 
 it.each([

@@ -222,3 +222,17 @@ it('LOG-FLOOR-1: a change of members during a snapshot is under the new log\'s f
   await store.compact({ index: 4, term: 1, configuration, data: data('up to 4') });
   expect(unsealCounts(await storage.read('raft/floor') ?? new Uint8Array())).toEqual([1, 2]);
 });
+
+it('saves and copies more entries at once than may wait for a sync', async () => {
+  const storage = memoryStorage({ logBufferBytesMax: 17 * 2 ** 20 });
+  const store = await open(storage);
+  const large = new Uint8Array(2 ** 20);
+  const entries = Array.from({ length: 20 }, (_, at) => ({ ...command(at + 1, 1), data: large }));
+  await store.save(readyWith({ hardState: { term: 1, vote: undefined }, entries }));
+  const compacted = store.compact({ index: 1, term: 1, configuration, data: data('up to 1') });
+  for (const index of [21, 22, 23]) await store.save(readyWith({ entries: [command(index, 1)] }));
+  await compacted;
+  await store.close();
+  const indices = (await open(storage)).stored.entries.map(({ index }) => index);
+  expect(indices).toEqual(Array.from({ length: 22 }, (_, at) => at + 2));
+});

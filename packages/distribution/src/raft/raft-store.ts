@@ -54,7 +54,10 @@ export interface RaftStoreOptions {
 
 /** Of entries in one record. */
 const RECORD_BYTES_MAX = 1_048_576;
-/** Of entries that are saved while a snapshot is written; later ones wait for it. */
+/**
+ * Of entries from sync to sync, since a log has room for only so many that wait. And of those that
+ * a snapshot's log gets while it is written: later ones wait for it, and so come between no parts.
+ */
 const AHEAD_BYTES_MAX = 16 * 1_048_576;
 
 /** See the file's header. One user at a time. */
@@ -66,7 +69,7 @@ export class RaftStore {
   /** The log of the snapshot that is being written. */
   #nextLog: Log | undefined;
   #compaction: Promise<void> | undefined;
-  /** Of entries since the compaction began. */
+  /** Of the entries that follow the snapshot of the compaction. */
   #aheadBytes = 0;
   #raised: Promise<void> = Promise.resolve();
   #generation: number;
@@ -159,7 +162,7 @@ export class RaftStore {
     this.#snapshot = snapshot;
     const kept = this.#entries.findIndex(({ index }) => index > snapshot.index);
     this.#entries.splice(0, kept < 0 ? this.#entries.length : kept);
-    this.#aheadBytes = 0;
+    this.#aheadBytes = this.#entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
     this.#compaction = this.#beginLog();
     await this.#compaction;
     this.#compaction = undefined;
@@ -197,8 +200,11 @@ export class RaftStore {
 
   async #write(log: Log, { hardState, entries }: StoredRecord): Promise<void> {
     if (hardState !== undefined) log.append(encodeView(recordForm, { hardState, entries: [] }));
-    for (const part of inParts(entries, sizeOf, RECORD_BYTES_MAX)) {
-      log.append(encodeView(recordForm, { hardState: undefined, entries: part }));
+    for (const [at, synced] of inParts(entries, sizeOf, AHEAD_BYTES_MAX).entries()) {
+      if (at > 0) await log.sync();
+      for (const part of inParts(synced, sizeOf, RECORD_BYTES_MAX)) {
+        log.append(encodeView(recordForm, { hardState: undefined, entries: part }));
+      }
     }
     await log.sync();
   }

@@ -83,3 +83,16 @@ describe('REGISTRY-LOG-2', () => {
     await consensus.stop();
   });
 });
+
+it('REGISTRY-LOG-1: reads on after a registry that came before it missed commands', async () => {
+  const consensus = single({ id: 'a', retainedMax: 1 });
+  for (const command of [1, 2]) await consensus.propose(Uint8Array.of(command));
+  const log = new RegistryLog(memoryStorage(), () => undefined);
+  const followed = log.follow(consensus);
+  log.restore({ ...log.snapshot, index: 2 });
+  await join(consensus, 'a');
+  await setImmediate();
+  expect([log.isBehind, log.registry.size]).toEqual([false, 1]);
+  await consensus.stop();
+  await followed;
+});

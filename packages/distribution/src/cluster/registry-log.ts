@@ -158,14 +158,16 @@ export class RegistryLog {
 
   async #read(consensus: Consensus): Promise<void> {
     for (;;) {
+      const from = this.#index + 1;
       try {
         if (this.#index > this.#savedIndex) this.#save();
-        for await (const { index, command } of consensus.committed(this.#index + 1)) {
+        for await (const { index, command } of consensus.committed(from)) {
           if (index > this.#index) this.#apply(index, command);
         }
         return;
       } catch (error) {
         if (!isCompacted(error)) throw error;
+        if (this.#index >= from) continue; // what is missing may have come with a registry
         this.#isBehind = true;
         await new Promise<void>((resolve) => {
           this.#restored = resolve;

@@ -158,6 +158,20 @@ it.each([
   await expect(machines.pass(joined)).rejects.toMatchObject({ code });
 });
 
+it('a new disk leaves the leases of its id to a node that is cut off, until they end', async () => {
+  const { machines, nodes: [a, , c] } = await started(['a', 'b', 'c']);
+  const lease = await machines.pass(c.consensus.lease('trainer'));
+  const wasHeld = a.consensus.lease('trainer').then(() => lease.isHeld());
+  for (const other of ['a', 'b', 'z']) {
+    machines.network.cut('c', other);
+    machines.network.cut(other, 'c');
+  }
+  await machines.until(() => a.nodes().length === 2);
+  const anew = await machines.pass(machines.join('c', {}, 'z'));
+  await machines.pass(anew.consensus.propose(Uint8Array.of(1)));
+  expect(await machines.pass(wasHeld)).toBe(false);
+});
+
 it('CARETAKER-1: nobody is removed when a partition of all from all heals', async () => {
   const ids = ['a', 'b', 'c', 'd', 'e'];
   const { machines } = await started(ids);

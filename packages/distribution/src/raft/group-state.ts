@@ -102,6 +102,12 @@ export class GroupState {
     return claimants;
   }
 
+  /** Whether a node has leases, or waits for some, in a session that is no later than this. */
+  hasClaims(node: string, bootMax: number): boolean {
+    const boot = this.#sessions.get(node)?.boot ?? Infinity;
+    return boot <= bootMax && this.claimants().some((claimant) => claimant.node === node);
+  }
+
   /** Applies a command, or says that it has no effect. */
   apply(command: GroupCommand): readonly Effect[] {
     const { node, boot, ticket } = command;

@@ -103,7 +103,7 @@ export class RaftConsensus implements Consensus {
       store,
       witness: options.witness,
       snapshotBytes: options.snapshotBytes,
-      send: (message) => this.#send(message),
+      send: (message) => this.#links.send(message.to, message),
       apply: (entries) => this.#applyAll(entries),
       restore: (snapshot) => this.#restore(snapshot),
       confirmed: ({ read, index }) => {
@@ -226,7 +226,10 @@ export class RaftConsensus implements Consensus {
     void Promise.resolve().then(() => {
       this.#isDue = false;
       const { role, leader } = this.#node.status;
-      if (leader !== undefined) this.#pass(leader, this.#submissions.due(leader));
+      const { id, earlierBoots, joinedEntry } = this.#options;
+      // Its first command would pass on the leases of another disk, whose node may still run.
+      const isFree = this.#applied >= joinedEntry && !this.#state.hasClaims(id, earlierBoots);
+      if (leader !== undefined && isFree) this.#pass(leader, this.#submissions.due(leader));
       if (leader === undefined || role === 'observer') this.#fetch();
       this.#driver.work();
     });
@@ -252,11 +255,7 @@ export class RaftConsensus implements Consensus {
     if (commands.length === 0) return;
     const { id, transport } = this.#options;
     if (leader === id) for (const command of commands) attempt(() => this.#node.propose(command));
-    else for (const message of submitsOf(leader, commands, transport)) this.#send(message);
-  }
-
-  #send(message: GroupMessage): void {
-    this.#links.send(message.to, message);
+    else for (const each of submitsOf(leader, commands, transport)) this.#links.send(leader, each);
   }
 
   #ask(read: number): void {
@@ -267,7 +266,7 @@ export class RaftConsensus implements Consensus {
   #requestChange(change: MemberChange): void {
     const { role, leader } = this.#node.status;
     if (role === 'leader') this.#reconfigure(this.#electorate.after(this.#configuration, change));
-    else if (leader !== undefined) this.#send({ kind: 'change', to: leader, change });
+    else if (leader !== undefined) this.#links.send(leader, { kind: 'change', to: leader, change });
   }
 
   #reconfigure(next: Configuration | undefined): void {

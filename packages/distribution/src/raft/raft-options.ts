@@ -21,7 +21,8 @@ export interface RaftOptions {
   readonly storage: Storage;
   /**
    * At least as many as the starts and sessions of members with this id that had other disks: the
-   * group takes no commands of what it has to hold for an earlier start.
+   * group takes no commands of what it has to hold for an earlier start. While one of those has
+   * leases, the commands of this member wait for their end.
    * @default 0
    */
   readonly earlierBoots?: number;

@@ -43,7 +43,7 @@ const issued = { node: text, boot: count, ticket: count };
 /** What the data of a `command` entry says. */
 export const commandForm: Form<GroupCommand | Expiry> = oneOf<GroupCommand | Expiry>({
   commands: { ...issued, data: packedForm },
-  acquire: { ...issued, name: text },
+  acquire: { ...issued, name: text, leaseMs: count, waitersMax: count },
   release: { ...issued, name: text, epoch: count },
   renew: issued,
   expire: { node: text, boot: count, renewals: count },
@@ -62,7 +62,8 @@ export interface SavedGroup {
 export const savedGroupForm: Form<SavedGroup> = record({
   state: record({
     sessions: listOf(pairOf(text, record({
-      boot: count, floor: count, beyond: listOf(count), renewals: count, isOver: flag,
+      boot: count, floor: count, beyond: listOf(count), renewals: count, leaseMs: count,
+      isOver: flag,
     }))),
     leases: listOf(pairOf(text, record({
       epoch: count, claims: listOf(record({ node: text, boot: count, ticket: count })),

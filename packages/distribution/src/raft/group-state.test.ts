@@ -1,9 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Effect, GroupCommand } from './group-state.js';
 import { GroupState } from './group-state.js';
-
-type Content = { kind: 'renew' } | { kind: 'acquire'; name: string } |
-  { kind: 'release'; name: string; epoch: number } | { kind: 'withdraw'; kept: number[] };
+import type { Content } from './submissions.js';
 
 const issued = (node: string, ticket: number, content: Content, boot = 1): GroupCommand =>
   ({ node, boot, ticket, ...content });
@@ -13,13 +11,14 @@ const texts = (effects: readonly Effect[]): readonly string[] => effects.map((ef
   return `${effect.node}${ticket} ${effect.kind}${epoch}`;
 });
 
-const acquire = (name: string): Content => ({ kind: 'acquire', name });
+const acquire = (name: string, waitersMax = 7): Content =>
+  ({ kind: 'acquire', name, leaseMs: 9, waitersMax });
 
 it('GROUP-1: what comes twice takes effect once, also out of order and after a snapshot', () => {
-  const state = new GroupState(8);
+  const state = new GroupState();
   expect(texts(state.apply(issued('a', 2, { kind: 'renew' })))).toEqual(['a 2 done']);
   expect(texts(state.apply(issued('a', 1, { kind: 'renew' })))).toEqual(['a 1 done']);
-  const restored = new GroupState(8);
+  const restored = new GroupState();
   restored.restore(structuredClone(state.save()));
   for (const each of [state, restored]) {
     expect(each.apply(issued('a', 2, { kind: 'renew' }))).toEqual([]);
@@ -29,17 +28,17 @@ it('GROUP-1: what comes twice takes effect once, also out of order and after a s
 });
 
 it('GROUP-2: after a later boot nothing of an earlier one counts, and its lease passes on', () => {
-  const state = new GroupState(8);
-  state.apply(issued('a', 1, { kind: 'acquire', name: 'x' }));
-  state.apply(issued('b', 1, { kind: 'acquire', name: 'x' }));
+  const state = new GroupState();
+  state.apply(issued('a', 1, acquire('x')));
+  state.apply(issued('b', 1, acquire('x')));
   expect(texts(state.apply(issued('a', 1, { kind: 'renew' }, 2))))
     .toEqual(['a over', 'b 1 held 2', 'a 1 done']);
   expect(state.apply(issued('a', 2, { kind: 'renew' }))).toEqual([]);
 });
 
 it('GROUP-2: a session that was renewed meanwhile does not expire', () => {
-  const state = new GroupState(8);
-  state.apply(issued('a', 1, { kind: 'acquire', name: 'x' }));
+  const state = new GroupState();
+  state.apply(issued('a', 1, acquire('x')));
   const [claimant] = state.claimants();
   if (claimant === undefined) throw new Error('a has a lease');
   state.apply(issued('a', 2, { kind: 'renew' }));
@@ -51,10 +50,11 @@ it('GROUP-2: a session that was renewed meanwhile does not expire', () => {
 });
 
 it('tells a member that took the state over what has become of its commands', () => {
-  const state = new GroupState(2);
+  const state = new GroupState();
   for (const node of ['b', 'c']) state.apply(issued(node, 1, acquire('full')));
   state.apply(issued('b', 2, acquire('taken')));
-  const commands = [acquire('full'), acquire('taken'), acquire('free'), { kind: 'renew' } as const];
+  const commands: Content[] =
+    [acquire('full', 1), acquire('taken'), acquire('free'), { kind: 'renew' }];
   for (const [at, command] of commands.entries()) state.apply(issued('a', at + 1, command));
   const known = [...commands, acquire('later')].map(({ kind }, at) => ({ kind, ticket: at + 1 }));
   const session = { node: 'a', boot: 1 };
@@ -70,10 +70,10 @@ it('tells a member that took the state over what has become of its commands', ()
 });
 
 it('GROUP-3: one holder, the others in order up to the limit; only the holder releases', () => {
-  const state = new GroupState(2);
+  const state = new GroupState();
   expect(texts(state.apply(issued('a', 1, acquire('x'))))).toEqual(['a 1 done', 'a 1 held 1']);
-  expect(texts(state.apply(issued('b', 1, acquire('x'))))).toEqual(['b 1 done']);
-  expect(texts(state.apply(issued('c', 1, acquire('x'))))).toEqual(['c 1 done', 'c 1 refused']);
+  expect(texts(state.apply(issued('b', 1, acquire('x', 1))))).toEqual(['b 1 done']);
+  expect(texts(state.apply(issued('c', 1, acquire('x', 1))))).toEqual(['c 1 done', 'c 1 refused']);
   const release = { kind: 'release', name: 'x', epoch: 1 } as const;
   expect(texts(state.apply(issued('b', 2, release)))).toEqual(['b 2 done']);
   expect(texts(state.apply(issued('a', 2, release)))).toEqual(['a 2 done', 'b 1 held 2']);
@@ -81,7 +81,7 @@ it('GROUP-3: one holder, the others in order up to the limit; only the holder re
 });
 
 it('GROUP-3: who withdraws keeps the leases that it names, and no other claim', () => {
-  const state = new GroupState(8);
+  const state = new GroupState();
   state.apply(issued('b', 1, acquire('awaited')));
   ['known', 'unknown', 'awaited', 'known'].forEach((name, at) =>
     state.apply(issued('a', at + 1, acquire(name))));

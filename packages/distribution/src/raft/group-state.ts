@@ -8,6 +8,8 @@
  *   not renewed, nothing of it takes effect any more, and its leases pass on.
  * GROUP-3 (CLUSTER-C6): a lease has one holder, the first that waits; each holder has a higher
  *   epoch than any before it, of any name.
+ * GROUP-4: it reads no option of a member, which might not be that of another: a claim brings those
+ *   that it is made with.
  */
 import type { Packed } from '../packed.js';
 
@@ -17,11 +19,26 @@ export interface Session {
   readonly boot: number;
 }
 
+/** What a session asks of a lease. */
+interface Terms {
+  readonly name: string;
+  /** For how long after each word the session will be certain of its leases. */
+  readonly leaseMs: number;
+  /** It is refused if so many wait already. */
+  readonly waitersMax: number;
+}
+
+/** A session that has leases or waits for some. */
+export interface Claimant extends Session {
+  readonly renewals: number;
+  readonly leaseMs: number;
+}
+
 /** What a session issues; its tickets count from 1. */
 export type GroupCommand = Session & { readonly ticket: number } & (
   /** Commands of the group's users, which take effect together, in order. */
   | { readonly kind: 'commands'; readonly data: Packed }
-  | { readonly kind: 'acquire'; readonly name: string }
+  | ({ readonly kind: 'acquire' } & Terms)
   | { readonly kind: 'release'; readonly name: string; readonly epoch: number }
   | { readonly kind: 'renew' }
   /** It gives up all claims but the leases of these epochs: also one that it has yet to hear of. */
@@ -49,6 +66,8 @@ interface SessionState {
   floor: number;
   beyond: readonly number[];
   renewals: number;
+  /** As its claims say; 0 before the first. */
+  leaseMs: number;
   isOver: boolean;
 }
 
@@ -71,15 +90,9 @@ export interface SavedGroupState {
 
 /** See the file's header. */
 export class GroupState {
-  readonly #claimsMax: number;
   #sessions = new Map<string, SessionState>();
   #leases = new Map<string, LeaseState>();
   #epoch = 0;
-
-  /** @param claimsMax holders and waiters of one lease */
-  constructor(claimsMax: number) {
-    this.#claimsMax = claimsMax;
-  }
 
   save(): SavedGroupState {
     return { sessions: [...this.#sessions], leases: [...this.#leases], epoch: this.#epoch };
@@ -91,13 +104,12 @@ export class GroupState {
     this.#epoch = epoch;
   }
 
-  /** Sessions that have leases or wait for some, and how often each was renewed. */
-  claimants(): readonly (Session & { readonly renewals: number })[] {
+  claimants(): readonly Claimant[] {
     const nodes = new Set<string>();
     for (const { claims } of this.#leases.values()) for (const { node } of claims) nodes.add(node);
     const claimants = [];
-    for (const [node, { boot, renewals }] of this.#sessions) {
-      if (nodes.has(node)) claimants.push({ node, boot, renewals });
+    for (const [node, { boot, renewals, leaseMs }] of this.#sessions) {
+      if (nodes.has(node)) claimants.push({ node, boot, renewals, leaseMs });
     }
     return claimants;
   }
@@ -118,7 +130,7 @@ export class GroupState {
     session.renewals += 1;
     const done: Effect = { kind: 'done', node, boot, ticket };
     if (ended.length === 0 && command.kind === 'commands') return [done];
-    if (command.kind === 'acquire') return [...ended, done, ...this.#acquire(command)];
+    if (command.kind === 'acquire') return [...ended, done, ...this.#acquire(command, session)];
     if (command.kind === 'withdraw') return [...ended, done, ...this.#withdraw(command)];
     return [...ended, done, ...(command.kind === 'release' ? this.#release(command) : [])];
   }
@@ -160,7 +172,8 @@ export class GroupState {
     const known = this.#sessions.get(node);
     if (known !== undefined && known.boot >= boot) return [];
     const ended = known === undefined ? [] : this.#end(node, known);
-    this.#sessions.set(node, { boot, floor: 0, beyond: [], renewals: 0, isOver: false });
+    const session = { boot, floor: 0, beyond: [], renewals: 0, leaseMs: 0, isOver: false };
+    this.#sessions.set(node, session);
     return ended;
   }
 
@@ -172,9 +185,11 @@ export class GroupState {
     return [{ kind: 'over', node, boot: session.boot }, ...passedOn];
   }
 
-  #acquire({ node, boot, ticket, name }: Claim & { readonly name: string }): readonly Effect[] {
+  #acquire(claim: Claim & Terms, session: SessionState): readonly Effect[] {
+    const { node, boot, ticket, name, leaseMs, waitersMax } = claim;
+    session.leaseMs = leaseMs;
     const { epoch, claims } = this.#leases.get(name) ?? { epoch: 0, claims: [] };
-    if (claims.length >= this.#claimsMax) return [{ kind: 'refused', node, boot, ticket }];
+    if (claims.length > waitersMax) return [{ kind: 'refused', node, boot, ticket }];
     return this.#claim(name, epoch, [...claims, { node, boot, ticket }], claims[0]);
   }
 

@@ -1,4 +1,4 @@
-import type { Expiry, Session } from './group-state.js';
+import type { Claimant, Expiry } from './group-state.js';
 
 /** When a session was last seen to be renewed. */
 interface Sign {
@@ -8,17 +8,12 @@ interface Sign {
   readonly sinceMs: number;
 }
 
-/** A session ends after so much of the time that a lease lasts. */
+/** A session ends after so much of the time that its leases last. */
 const EXPIRY = 1.5;
 
 /** What a leader sees of the sessions with leases: which of them are renewed (CLUSTER-C6). */
 export class LeaseWatch {
-  readonly #limitMs: number;
   readonly #signs = new Map<string, Sign>();
-
-  constructor(leaseMs: number) {
-    this.#limitMs = EXPIRY * leaseMs;
-  }
 
   /** Begins anew, as every leader does. */
   clear(): void {
@@ -26,16 +21,13 @@ export class LeaseWatch {
   }
 
   /** The sessions to end, because they were not renewed for long. */
-  expired(
-    sessions: readonly (Session & { readonly renewals: number })[],
-    nowMs: number,
-  ): readonly Expiry[] {
+  expired(sessions: readonly Claimant[], nowMs: number): readonly Expiry[] {
     const expired: Expiry[] = [];
-    for (const { node, boot, renewals } of sessions) {
+    for (const { node, boot, renewals, leaseMs } of sessions) {
       const sign = this.#signs.get(node);
       if (sign?.boot !== boot || sign.renewals !== renewals) {
         this.#signs.set(node, { boot, renewals, sinceMs: nowMs });
-      } else if (nowMs >= sign.sinceMs + this.#limitMs) {
+      } else if (nowMs >= sign.sinceMs + EXPIRY * leaseMs) {
         this.#signs.delete(node);
         expired.push({ kind: 'expire', node, boot, renewals });
       }

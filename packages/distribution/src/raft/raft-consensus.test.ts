@@ -418,6 +418,32 @@ describe('CLUSTER-C6: leases', () => {
     }
   });
 
+  it('GROUP-4: last as long as their holder thinks, where the leader has shorter', async () => {
+    const { members, group, leader, member, pass, time } = await founded(THREE);
+    const leading = await leader();
+    const holder = THREE.find((id) => id !== leading) ?? '';
+    await members.stop(holder);
+    group.set(holder, await members.start(holder, { leaseMs: 3 * LEASE_MS }));
+    const lease = await pass(member(holder).lease('trainer'));
+    const certainUntilMs = time.clock.monotonicMs() + lease.validForMs();
+    await members.stop(holder);
+    await pass(member(leading).lease('trainer'));
+    expect(time.clock.monotonicMs()).toBeGreaterThan(certainUntilMs);
+  });
+
+  it('GROUP-4: have one holder, where a member lets fewer wait than the others', async () => {
+    const { members, group, member, pass } = await founded(THREE);
+    await members.stop('c');
+    group.set('c', await members.start('c', { leaseWaitersMax: 0 }));
+    const first = await pass(member('a').lease('trainer'));
+    const waiting = member('b').lease('trainer');
+    await pass(member('b').propose(bytes('after its claim')));
+    await pass(first.release());
+    expect((await pass(waiting)).isHeld()).toBe(true);
+    await expect(pass(member('c').lease('trainer')))
+      .rejects.toMatchObject({ code: 'DISTRIBUTION_LEASE_QUEUE_FULL' });
+  });
+
   it('are refused for a name that no frame holds, or that is none; the group goes on', async () => {
     const { leader, member, pass } = await founded(THREE);
     const leading = member(await leader());

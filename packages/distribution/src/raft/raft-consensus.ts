@@ -48,10 +48,10 @@ export class RaftConsensus implements Consensus {
   readonly #node: RaftNode;
   readonly #driver: RaftDriver;
   readonly #links: MessageLinks<GroupMessage>;
-  readonly #state: GroupState;
+  readonly #state = new GroupState();
   readonly #history: History;
   readonly #submissions: Submissions;
-  readonly #leaseWatch: LeaseWatch;
+  readonly #leaseWatch = new LeaseWatch();
   #boot: number;
   /** There is something to do at the end of this turn. */
   #isDue = false;
@@ -83,8 +83,6 @@ export class RaftConsensus implements Consensus {
     const lastRead = random.fork(`reads of boot ${boot}`).u32() * 2 ** 20;
     this.#reads = new Reads(lastRead, options.pendingMax);
     this.#source = new Source({ random: random.fork('source'), contacts: () => this.#contacts() });
-    this.#state = new GroupState(options.leaseWaitersMax + 1);
-    this.#leaseWatch = new LeaseWatch(options.leaseMs);
     this.#electorate = new Electorate(id, options.isAlive);
     this.#held = new HeldLeases(clock);
     this.#history = new History(options);
@@ -138,7 +136,8 @@ export class RaftConsensus implements Consensus {
 
   async lease(name: string): Promise<Lease> {
     if (this.#withdrawn !== undefined) throw this.#withdrawn;
-    const epoch = await this.#submit({ kind: 'acquire', name });
+    const { leaseMs, leaseWaitersMax: waitersMax } = this.#options;
+    const epoch = await this.#submit({ kind: 'acquire', name, leaseMs, waitersMax });
     return this.#held.lease(name, epoch, () => this.#submit({ kind: 'release', name, epoch }));
   }
 

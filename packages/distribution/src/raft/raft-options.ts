@@ -44,7 +44,7 @@ export interface RaftOptions {
   readonly tickMs?: number;
   /**
    * How long a lease outlives its holder's last word. A holder knows itself within this time; the
-   * others wait one and a half times as long (CLUSTER-C6). The same on all members.
+   * others wait one and a half times as long (CLUSTER-C6), whatever their own is.
    * @default 10000
    */
   readonly leaseMs?: number;
@@ -92,8 +92,7 @@ export interface RaftOptions {
    */
   readonly contacts?: () => readonly string[];
   /**
-   * Callers that may wait for one lease name, and its holder. The same on all members and in all
-   * starts: each computes from it who holds a lease.
+   * Callers that may wait for one lease name, beside its holder, when this member asks for it.
    * @default 1024
    */
   readonly leaseWaitersMax?: number;

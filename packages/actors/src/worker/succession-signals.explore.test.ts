@@ -136,3 +136,21 @@ test.each([
     expect([access, isReported && stage.takeExit()]).toEqual([access, false]);
   }
 });
+
+test('SUCCESSION-6: the next actor in the block of one that was lost keeps its start', async () => {
+  const stage = await stageWithChild('down');
+  const lost = stage.spawnOf(Child, NEAR, undefined, 0);
+  await stage.step();
+  const others: ActorRef[] = [];
+  inInit = () => stage.asOthers(() => {
+    inInit = () => undefined;
+    while (others.at(-1)?.id.index !== lost.id.index)
+      others.push(stage.spawnOf(Child, FAR, undefined));
+  });
+  stage.restart();
+  stage.kill(lost);
+  stage.die();
+  await stage.step();
+  await stage.settle();
+  expect([stage.deaths, lost.alive, others.at(-1)?.running]).toEqual([1, false, true]);
+});

@@ -14,6 +14,8 @@
  *   (reply-in-doubt.ts).
  * SUCCESSION-5: a signal has its effect once. A supervisor acts on an exit without waiting for the
  *   successor, so a start or an exit that came again would be one of the next incarnation.
+ * SUCCESSION-6: the block of an actor that it has ended for good may be another worker's at once,
+ *   whose signals and timers it leaves alone.
  */
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { settleDebts } from '../mail-account.js';
@@ -104,7 +106,7 @@ export class Succession {
     this.#endTurn(lost);
     this.#eachOwn((index, block) => this.#goOn(index, block));
     this.#takeHanded();
-    for (const index of this.#signalled) this.#scheduler.lookAt(index);
+    for (const index of this.#signalled) if (this.#owns(index)) this.#scheduler.lookAt(index);
     this.#restoreReady();
     this.#finish();
   }
@@ -243,8 +245,7 @@ export class Succession {
   #endTurn(lost: LostSlots): void {
     const index = this.#turnActor();
     const block = this.#mail.blocks + index * BLOCK_WORDS;
-    const isOwn = Atomics.load(this.#words, block + word.owner) === this.#thread.index;
-    if (index !== 0 && isOwn) this.#endCulprit(index, block, lost);
+    if (index !== 0 && this.#owns(index)) this.#endCulprit(index, block, lost);
     this.#words[this.#at + own.inHand] = 0;
     Atomics.store(this.#words, this.#at + own.inNative, 0);
     if ((this.#words[this.#at + own.turnSequence] & 1) !== 0)
@@ -292,7 +293,7 @@ export class Succession {
     else if (Atomics.load(words, block + word.phase) === Phase.starting)
       this.#startAgain(index, block);
     else this.#mail.reschedule(index, block);
-    this.#thread.actorTimers.rearm(index);
+    if (this.#owns(index)) this.#thread.actorTimers.rearm(index);
     if (Atomics.load(words, block + word.ready) === MARKED) this.#mail.notices.forward(index);
   }
 
@@ -325,8 +326,12 @@ export class Succession {
 
   #eachOwn(visit: (index: number, block: number) => void): void {
     this.#eachBlock((index, block) => {
-      if (Atomics.load(this.#words, block + word.owner) === this.#thread.index)
-        visit(index, block);
+      if (this.#owns(index)) visit(index, block);
     });
+  }
+
+  #owns(index: number): boolean {
+    const block = this.#mail.blocks + index * BLOCK_WORDS;
+    return Atomics.load(this.#words, block + word.owner) === this.#thread.index;
   }
 }

@@ -8,6 +8,8 @@ import type { ActorSelf } from './self.js';
 const INSTANCE = ActorBlock.plain.instance;
 /** In place of a place: its state is a snapshot (SNAPSHOT-1). */
 export const IN_TRANSIT = -1;
+/** The same from when its init begins: a successor would else run that again (SUCCESSION-1). */
+export const IN_INIT = -2;
 
 /** See the file's header. */
 export class Instances {

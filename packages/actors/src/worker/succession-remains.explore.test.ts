@@ -1,0 +1,55 @@
+/** What a worker was in the midst of when it died: an init, a timer, a send, a slot's return. */
+import { expect, test } from 'vitest';
+import { actor } from '../behaviour.js';
+import { DyingWorker, NEAR } from '../fixtures/dying-worker.js';
+import { u32 } from '../kinds.js';
+
+let inits = 0;
+let onInit = (): void => undefined;
+let handled: number[] = [];
+
+const Keeper = actor(import.meta.url, 'Keeper', {
+  init: () => {
+    inits += 1;
+    onInit();
+  },
+  messages: { arm: {}, ring: {} },
+  receive: { arm: (self) => void self.after(5, self.ref).ring(), ring: () => undefined },
+});
+
+const Noter = actor(import.meta.url, 'Noter', {
+  state: {},
+  messages: { note: { n: u32 }, arm: {} },
+  receive: {
+    note: (_self, { n }) => void handled.push(n),
+    arm: (self) => void self.after(5, self.ref).note({ n: 0 }),
+  },
+});
+
+function newStage(deathsAt: readonly number[] = []): DyingWorker {
+  [inits, onInit, handled] = [0, () => undefined, []];
+  return new DyingWorker([Keeper, Noter], deathsAt);
+}
+
+/** Runs a case for each access until its worker outlives it. */
+async function atEachAccess(run: (stage: DyingWorker, access: number) => Promise<void>) {
+  for (let access = 1, deaths = 1; deaths > 0; access++) {
+    const stage = newStage();
+    await run(stage, access);
+    ({ deaths } = stage);
+  }
+}
+
+async function outlive(stage: DyingWorker): Promise<void> {
+  stage.die(Infinity);
+  await stage.settle();
+}
+
+test('SUCCESSION-1: an actor whose init has run does not get another', () =>
+  atEachAccess(async (stage, access) => {
+    onInit = () => void (inits === 1 && stage.die(access));
+    stage.spawnOf(Keeper, NEAR, undefined, 0);
+    await stage.step();
+    await outlive(stage);
+    expect([access, inits]).toEqual([access, 1]);
+  }));

@@ -143,14 +143,23 @@ export function voidSlot(thread: ActorThread, slot: number): void {
   markSlot(thread, slot, false);
 }
 
-/** Gives such messages of an actor that is about to move to a thread that has no successor. */
-export function disownVoidSlots(thread: ActorThread, index: number): void {
-  const { words, memory } = thread;
+/** Owner only: calls a function for each such message that waits for an actor. */
+export function eachVoidSlot(
+  thread: ActorThread,
+  index: number,
+  visit: (slot: number) => void,
+): void {
+  const { words } = thread;
   for (let slot = words[thread.blockOf(index) + HEAD]; slot !== 0;) {
     const at = thread.payloadWord(slot) - INLINE_WORD;
-    if (words[at + TO_LOW] === 0) memory.slots.transfer(slot, MAIN_THREAD);
+    if (words[at + TO_LOW] === 0) visit(slot);
     slot = words[at + NEXT];
   }
+}
+
+/** Gives those of an actor that is about to move to a thread that has no successor. */
+export function disownVoidSlots(thread: ActorThread, index: number): void {
+  eachVoidSlot(thread, index, (slot) => thread.memory.slots.transfer(slot, MAIN_THREAD));
 }
 
 /**

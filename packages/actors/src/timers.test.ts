@@ -621,6 +621,7 @@ describe('a timer goes with its actor', () => {
     const held = actorTimers.records.take();
     actorTimers.forget(one.id.index);
     expect([used(), system.time.pending, held]).toEqual([3, 0, 3]);
+    actorTimers.mend(one.id.index);
     actorTimers.rearm(one.id.index);
     actorTimers.records.recover();
     expect(used()).toBe(2);

@@ -9,7 +9,7 @@
  * TIMERS-5: the message to the actor itself is the slot of the record (ACTORS-O5). `queued` is set
  *   before it is put into the mailbox, and cleared when it was handled. A slot of a record that is
  *   queued and has no target (MAILBOX-6) was left so by a thread that died in between, and is due
- *   again; of an interval, at its next time.
+ *   again; of an interval, at its next time. If it is in the mailbox, it was being cancelled.
  * TIMERS-6: a cancel is exact up to the handler: it takes the target from a slot that waits. No
  *   worker but the actor's owner holds such a slot: its successor would free it (SURVEY-2).
  * TIMERS-7: timers are of one incarnation. They are dropped when it has ended, before the next one
@@ -27,7 +27,7 @@ import { ActorRefObject } from './ref-object.js';
 import type { IdWords } from './spawn.js';
 import type { ActorThread } from './thread.js';
 import {
-  deliver, disownVoidSlots, laterClass, markSlot, sendCopy, voidSlot,
+  deliver, disownVoidSlots, eachVoidSlot, laterClass, markSlot, sendCopy, voidSlot,
 } from './timer-messages.js';
 import type { LaterObject, TimerRequest } from './timer-messages.js';
 import { TimerRecords } from './timer-records.js';
@@ -137,16 +137,24 @@ export class ActorTimers {
     disownVoidSlots(this.thread, index);
   }
 
-  /**
-   * Makes the calls of an actor that this thread has come to own, by a hand-over or from a dead
-   * thread; its mailbox must be whole.
-   */
+  /** Successor only, when an actor's mailbox is whole and before it may end (TIMERS-5). */
+  mend(index: number): void {
+    if (!this.records.hasAny(index)) return;
+    const cancelled = new Set<number>();
+    eachVoidSlot(this.thread, index, (slot) => cancelled.add(slot));
+    for (const record of this.records.list(index)) {
+      const at = this.records.at(record);
+      const slot = this.words[at + plain.slot];
+      if (cancelled.has(slot)) this.drop(record);
+      else if (this.words[this.headerOf(slot) + TO_LOW] === 0) this.words[at + plain.queued] = 0;
+    }
+  }
+
+  /** Makes the calls of an actor that this thread has come to own, by a hand-over or a death. */
   rearm(index: number): void {
     const words = this.words;
     for (const record of this.records.list(index)) {
       const at = this.records.at(record);
-      if (words[this.headerOf(words[at + plain.slot]) + TO_LOW] === 0)
-        words[at + plain.queued] = 0;
       if (words[at + plain.queued] === 0 || words[at + plain.periodMs] !== 0) this.call(record);
     }
   }

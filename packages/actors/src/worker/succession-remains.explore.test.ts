@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import { DyingWorker, NEAR } from '../fixtures/dying-worker.js';
+import { systemStats } from '../inspect.js';
 import { u32 } from '../kinds.js';
 
 let inits = 0;
@@ -31,6 +32,8 @@ function newStage(deathsAt: readonly number[] = []): DyingWorker {
   return new DyingWorker([Keeper, Noter], deathsAt);
 }
 
+const slotsUsed = ({ main }: DyingWorker): number => systemStats(main).slots.used;
+
 /** Runs a case for each access until its worker outlives it. */
 async function atEachAccess(run: (stage: DyingWorker, access: number) => Promise<void>) {
   for (let access = 1, deaths = 1; deaths > 0; access++) {
@@ -52,4 +55,30 @@ test('SUCCESSION-1: an actor whose init has run does not get another', () =>
     await stage.step();
     await outlive(stage);
     expect([access, inits]).toEqual([access, 1]);
+  }));
+
+test('TIMERS-5: the slot of a timer that was coming due is freed with its lost actor', () =>
+  atEachAccess(async (stage, access) => {
+    stage.spawnOf(Keeper, NEAR, undefined, 0).tell.arm();
+    await stage.step();
+    stage.die(access);
+    await stage.step(() => stage.time.advance(5));
+    await outlive(stage);
+    expect([access, slotsUsed(stage)]).toEqual([access, 0]);
+  }));
+
+test('TIMERS-6: a waiting message that an exit was cancelling is freed once', () =>
+  atEachAccess(async (stage, access) => {
+    const noter = stage.spawnOf(Noter, NEAR, {});
+    noter.tell.arm();
+    await stage.step();
+    stage.time.advance(5);
+    stage.kill(noter);
+    stage.die(access);
+    await stage.step(({ scheduler }) => scheduler.drainReady());
+    await outlive(stage);
+    const later = Array.from({ length: 8 }, (_, n) => n + 1);
+    await stage.step((near) => later.forEach((n) => stage.on(near, noter, Noter).tell.note({ n })));
+    await stage.settle();
+    expect([access, handled, slotsUsed(stage)]).toEqual([access, later, 0]);
   }));

@@ -102,6 +102,7 @@ export class Succession {
     this.#words[this.#at + own.releasing] = 0;
     await this.#restoreMail(lost);
     this.#mail.handoffs.recover();
+    this.#eachOwn((index) => this.#thread.actorTimers.mend(index));
     this.#resignal();
     this.#endTurn(lost);
     this.#eachOwn((index, block) => this.#goOn(index, block));

@@ -1,5 +1,5 @@
 /** What the owner of an actor mends after the death of a thread that was sending to it. */
-import { ActorBlock, MessageSlot } from './layouts.js';
+import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import { settleDebts } from './mail-account.js';
 import type { Doubt } from './protocol.js';
 import { isPushedBy, MARKED, pusherOf } from './ready-mark.js';
@@ -10,9 +10,26 @@ import type { ActorThread } from './thread.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
 const SLOT_WORDS = MessageSlot.size / 4;
+const THREAD_WORDS = ThreadBlock.size / 4;
 const SETTLE_TRIES = 1_000;
 const { plain, word } = ActorBlock;
 const { next, toLow, toHigh } = MessageSlot.plain;
+
+/** What a thread was sending; undefined unless it is marked dead. */
+export function doubtOf({ words, mail }: ActorThread, dead: number): Doubt | undefined {
+  const load = (field: number): number =>
+    Atomics.load(words, mail.threads + dead * THREAD_WORDS + field);
+  const { lives, sendActor, sendSlot } = ThreadBlock.word;
+  if (load(ThreadBlock.word.dead) === 0) return undefined;
+  return { dead, lives: load(lives), actor: load(sendActor), slot: load(sendSlot) };
+}
+
+/** True while the slot of a doubt has the message that the dead thread was sending. */
+export function isStillInDoubt({ words, mail, memory }: ActorThread, doubt: Doubt): boolean {
+  const { dead, slot } = doubt;
+  const isHeld = memory.slots.isTaken(slot) && memory.slots.holder(slot) === dead;
+  return isHeld && !isOfSuccessor(words, mail.slotBase + slot * SLOT_WORDS, doubt);
+}
 
 /**
  * Refuses the message that was under way, if it did not arrive, and counts credits and relations
@@ -45,16 +62,13 @@ export function recoverMark({ words, mail }: ActorThread, { dead, lives, actor }
 
 /** True for a whole message to this very actor that is in nobody's hands. */
 function isDropped(thread: ActorThread, block: number, doubt: Doubt): boolean {
-  const { dead, slot } = doubt;
+  const { slot } = doubt;
   const { words, mail } = thread;
-  const { slots } = thread.memory;
   const at = mail.slotBase + slot * SLOT_WORDS;
   const isMessage =
-    slots.isTaken(slot) &&
-    slots.holder(slot) === dead &&
+    isStillInDoubt(thread, doubt) &&
     words[at + toLow] === words[block + word.idLow] &&
-    words[at + toHigh] === words[block + word.idHigh] &&
-    !isOfSuccessor(words, at, doubt);
+    words[at + toHigh] === words[block + word.idHigh];
   return isMessage && words[block + plain.activation] !== slot && !isQueued(thread, block, slot);
 }
 

@@ -57,6 +57,8 @@ export interface WorkerData extends ThreadData {
   readonly cpu: number;
   /** How the worker's thread before this one died, if there was one. */
   readonly death: WorkerDeath | undefined;
+  /** Of all deaths so far, those that nobody has looked after. */
+  readonly doubts: readonly Doubt[];
 }
 
 /** How a worker died. */

@@ -166,7 +166,7 @@ describe('a reply whose sender dies', () => {
     const thread = new ActorThread({ ...parts, askTimeoutMs: 5_000 });
     const home = { thread, worker: 1, arenas: [], ...schedulingDefaults };
     const scheduler = new Scheduler(home, () => undefined);
-    await new Succession({ thread, scheduler, death: DEATH, pause: soon }).run();
+    await new Succession({ thread, scheduler, death: DEATH, doubts: [], pause: soon }).run();
     settleInDoubt(thread, doubt);
     expect(slotsTaken(memory)).toBe(0);
     thread.programFor(Oracle);

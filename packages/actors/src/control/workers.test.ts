@@ -129,6 +129,20 @@ test('WORKERS-2: not before every worker has handled its stacks, or its successo
   expect(looks).toEqual([[0, own, 9]]);
 });
 
+test('SUCCESSION-7: a successor is told of every doubt that nobody has looked after', async () => {
+  const { started, sends, actors: [own = 0] } = staged();
+  sends(own, 9);
+  started[0]?.exit();
+  sends(0, 0);
+  started[2]?.say({ kind: 'ready' });
+  started[1]?.exit();
+  started[3]?.say({ kind: 'ready' });
+  await new Promise((resolve) => void setImmediate(resolve));
+  started[3]?.exit();
+  const told = started.slice(2).map(({ data }) => data.doubts.map(({ slot }) => slot));
+  expect(told).toEqual([[9], [9, 0], [0]]);
+});
+
 test('NOTICE-2: the mark of a dead pusher does not outlive an actor that has ended', async () => {
   const { started, sends, system, actors: [, ended = 0] } = staged();
   const { words, mail } = system.workers[0].thread;

@@ -21,7 +21,7 @@
 import type { Clock, Thread, Threads, Timer, Timers } from '@ganglion/runtime/contract';
 import type { ExitReason } from '../contract/behaviour.js';
 import type { SystemEvent } from '../contract/system.js';
-import { recoverMark } from '../doubt.js';
+import { doubtOf, recoverMark } from '../doubt.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
 import { workerOf, workerThread } from '../worker-threads.js';
 import { CONTROL_THREAD, MAIN_THREAD } from '../phases.js';
@@ -92,6 +92,7 @@ export class Workers {
   readonly #causes: (Pick<Death, 'reason' | 'text'> | undefined)[] = [];
   readonly #onStopped: ((() => void) | undefined)[] = [];
   readonly #waiting: Death[] = [];
+  readonly #unsettled = new Set<Doubt>();
   readonly #losses = new RecentTimes();
   readonly #looks = new Map<number, (found: boolean) => void>();
   readonly #onWhole: (() => void)[] = [];
@@ -156,6 +157,7 @@ export class Workers {
       worker,
       cpu: data.cpus[worker] ?? worker % threads.cpuCount,
       death: death && { reason: death.reason, text: death.text },
+      doubts: [...this.#unsettled],
     };
     const options = {
       name: `ganglion worker ${worker}`,
@@ -260,10 +262,11 @@ export class Workers {
     const dead = workerThread(worker, this.#count);
     this.#tellAsker(replyInDoubt(memory, dead));
     const at = memory.region.plan.sections.threads.word + dead * THREAD_WORDS;
-    const lives = 1 + Atomics.add(words, at + ThreadBlock.word.lives, 1);
+    Atomics.add(words, at + ThreadBlock.word.lives, 1);
     Atomics.store(words, at + ThreadBlock.word.dead, 1);
-    const actor = Atomics.load(words, at + ThreadBlock.word.sendActor);
-    return { dead, lives, actor, slot: Atomics.load(words, at + ThreadBlock.word.sendSlot) };
+    const doubt = doubtOf(this.#parts.thread, dead) as Doubt;
+    this.#unsettled.add(doubt);
+    return doubt;
   }
 
   /** See WORKERS-3. */
@@ -306,12 +309,14 @@ export class Workers {
   }
 
   #queueDoubt(doubt: Doubt, isNew: boolean): void {
-    this.#doubts = this.#doubts.then(() => this.#settle(doubt, isNew));
+    this.#doubts = this.#doubts.then(async () => {
+      if (await this.#settle(doubt, isNew)) this.#unsettled.delete(doubt);
+    });
   }
 
-  /** See WORKERS-2 and -5. */
-  async #settle(doubt: Doubt, isNew: boolean): Promise<void> {
-    if (doubt.actor === 0) return;
+  /** False if the doubt stays. See WORKERS-2 and -5. */
+  async #settle(doubt: Doubt, isNew: boolean): Promise<boolean> {
+    if (doubt.actor === 0) return true;
     for (let looks = 0; looks < LOOKS_MAX && !this.#stopping; looks++) {
       await this.#whole();
       const workers = Array.from({ length: this.#count }, (_, worker) => worker);
@@ -319,21 +324,22 @@ export class Workers {
       if (handled.includes(false)) continue;
       const owner = this.#ownerOf(doubt.actor);
       if (owner === CONTROL_THREAD) {
-        if (this.#parts.onOwnDoubt(doubt)) return;
+        if (this.#parts.onOwnDoubt(doubt)) return true;
         continue;
       }
       if (owner === 0) {
         refuseLost(this.#parts.thread, doubt);
         recoverMark(this.#parts.thread, doubt);
-        return;
+        return true;
       }
-      if (await this.#ask(workerOf(owner), doubt)) return;
+      if (await this.#ask(workerOf(owner), doubt)) return true;
     }
-    if (this.#stopping) return;
+    if (this.#stopping) return false;
     const { emit, thread, timers } = this.#parts;
     const actor = thread.describe(doubt.actor);
     if (isNew) emit({ kind: 'mailInDoubt', worker: workerOf(doubt.dead), actor });
     timers.after(LOOKS_PAUSE_MS, () => this.#queueDoubt(doubt, false));
+    return false;
   }
 
   #ownerOf(actor: number): number {

@@ -84,11 +84,11 @@ const yieldCpu = mayPoll ? nodeCpuYield(data.shared) : undefined;
 const poller = yieldCpu && new Poller(clock, yieldCpu);
 const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin, poller, pollsForWork: isNode });
 const pause = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
-const { death } = data;
+const { death, doubts } = data;
 const begun =
   death === undefined
     ? Promise.resolve()
-    : new Succession({ thread, scheduler, death, pause }).run();
+    : new Succession({ thread, scheduler, death, doubts, pause }).run();
 let onRun: (() => void) | undefined;
 const receive = (message: ToWorker): void => {
   if (message.kind === 'run') {

@@ -1,7 +1,8 @@
 /** What a worker was in the midst of when it died: an init, a timer, a send, a slot's return. */
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
-import { DyingWorker, NEAR } from '../fixtures/dying-worker.js';
+import { countDeadLetters } from '../dead-letters.js';
+import { DyingWorker, FAR, NEAR } from '../fixtures/dying-worker.js';
 import { systemStats } from '../inspect.js';
 import { u32 } from '../kinds.js';
 
@@ -81,4 +82,23 @@ test('TIMERS-6: a waiting message that an exit was cancelling is freed once', ()
     await stage.step((near) => later.forEach((n) => stage.on(near, noter, Noter).tell.note({ n })));
     await stage.settle();
     expect([access, handled, slotsUsed(stage)]).toEqual([access, later, 0]);
+  }));
+
+test('SUCCESSION-7: a message that was just being sent overtakes none', () =>
+  atEachAccess(async (stage, access) => {
+    const noter = stage.spawnOf(Noter, FAR, {});
+    noter.tell.note({ n: 1 });
+    const { scheduler, thread } = stage.far;
+    scheduler.drainReady();
+    scheduler.stealing.hand(thread.mail.runQueue.pop(), NEAR);
+    await stage.step((near) => {
+      const { tell } = stage.on(near, noter, Noter);
+      tell.note({ n: 2 });
+      stage.die(access);
+      tell.note({ n: 3 });
+    });
+    await outlive(stage);
+    const { workerLost } = countDeadLetters(stage.memory);
+    const all = handled.length === 3 && workerLost === 0 ? [1, 2, 3] : [1, 2];
+    expect([access, handled, slotsUsed(stage)]).toEqual([access, all, 0]);
   }));

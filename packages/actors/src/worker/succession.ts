@@ -16,12 +16,15 @@
  *   successor, so a start or an exit that came again would be one of the next incarnation.
  * SUCCESSION-6: the block of an actor that it has ended for good may be another worker's at once,
  *   whose signals and timers it leaves alone.
+ * SUCCESSION-7: a message in no place that a dead thread was just sending is returned. It may never
+ *   have been queued, and would then overtake those in the remote stack.
  */
+import { doubtOf, isStillInDoubt } from '../doubt.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { settleDebts } from '../mail-account.js';
 import type { Mailboxes } from '../mailbox.js';
 import { BY_REFERENCE, EXITS, Phase, Signal } from '../phases.js';
-import type { WorkerDeath } from '../protocol.js';
+import type { Doubt, WorkerDeath } from '../protocol.js';
 import { quiescence } from '../quiescence.js';
 import { isPushedTo, MARKED } from '../ready-mark.js';
 import { RelationSurvey } from '../relation-survey.js';
@@ -44,6 +47,8 @@ export interface SuccessionParts {
   readonly thread: ActorThread;
   readonly scheduler: Scheduler;
   readonly death: WorkerDeath;
+  /** Of all deaths so far, those that nobody has looked after. */
+  readonly doubts: readonly Doubt[];
   /** Lets time pass. */
   readonly pause: () => Promise<void>;
 }
@@ -55,6 +60,7 @@ export class Succession {
   readonly #words: Int32Array;
   readonly #scheduler: Scheduler;
   readonly #death: WorkerDeath;
+  readonly #doubts: readonly Doubt[];
   readonly #pause: () => Promise<void>;
   readonly #at: number;
   /** Of the time before the others were waited for: marks of the ready stack, and hand-overs. */
@@ -62,12 +68,13 @@ export class Succession {
   readonly #handed = new Set<number>();
   readonly #signalled = new Set<number>();
 
-  constructor({ thread, scheduler, death, pause }: SuccessionParts) {
+  constructor({ thread, scheduler, death, doubts, pause }: SuccessionParts) {
     this.#thread = thread;
     this.#mail = thread.mail;
     this.#words = thread.words;
     this.#scheduler = scheduler;
     this.#death = death;
+    this.#doubts = doubts;
     this.#pause = pause;
     this.#at = thread.mail.threadBlock;
   }
@@ -151,6 +158,7 @@ export class Succession {
   async #restoreMail({ mail }: LostSlots): Promise<void> {
     const unsettled: (readonly [index: number, block: number])[] = [];
     const inHand = this.#words[this.#at + own.inHand];
+    const inDoubt = this.#slotsInDoubt();
     const restore = (index: number, block: number): void => {
       const words = this.#words;
       // Until it is this one's turn, nobody puts it into the run queue.
@@ -158,7 +166,7 @@ export class Succession {
       words[block + plain.mailboxTail] = this.#takeReferences(block);
       for (const slot of mail.get(index) ?? []) {
         if (slot === inHand && this.#turnActor() === index) continue;
-        if (this.#isReference(slot)) {
+        if (this.#isReference(slot) || inDoubt.has(slot)) {
           this.#return(slot);
           continue;
         }
@@ -179,6 +187,15 @@ export class Succession {
     this.#words[this.#at + own.refilling] = 0;
     for (const [index, block] of unsettled)
       while (!settleDebts(this.#thread, index, block)) await this.#pause();
+  }
+
+  /** With those of threads that have died since this one began (SUCCESSION-7). */
+  #slotsInDoubt(): ReadonlySet<number> {
+    const thread = this.#thread;
+    const { count } = thread.memory.region.plan.sections.threads;
+    const since = Array.from({ length: count }, (_, dead) => doubtOf(thread, dead) ?? []).flat();
+    const doubts = [...this.#doubts, ...since].filter(({ slot }) => slot !== 0);
+    return new Set(doubts.filter((doubt) => isStillInDoubt(thread, doubt)).map(({ slot }) => slot));
   }
 
   /** Returns the list's messages by reference (REFERENCE-4). @returns the last that stays, or 0 */

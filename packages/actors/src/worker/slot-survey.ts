@@ -26,7 +26,7 @@ const { next, message, toLow, idSequenceLow, askThread, replySlot } = MessageSlo
 export interface LostSlots {
   /** Messages by actor, each list in order. */
   readonly mail: ReadonlyMap<number, readonly number[]>;
-  readonly empty: Set<number>;
+  readonly empty: ReadonlySet<number>;
 }
 
 /** Names one use of a slot. */

@@ -1,6 +1,7 @@
 /** What a worker was in the midst of when it died: an init, a timer, a send, a slot's return. */
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import { THREAD_OWNER } from '../buffers.js';
 import { countDeadLetters } from '../dead-letters.js';
 import { DyingWorker, FAR, NEAR } from '../fixtures/dying-worker.js';
 import { systemStats } from '../inspect.js';
@@ -102,3 +103,18 @@ test('SUCCESSION-7: a message that was just being sent overtakes none', () =>
     const all = handled.length === 3 && workerLost === 0 ? [1, 2, 3] : [1, 2];
     expect([access, handled, slotsUsed(stage)]).toEqual([access, all, 0]);
   }));
+
+test('SURVEY-3: the slot that a worker was giving back survives its successor too', async () => {
+  // An adoption writes twice for each of the 63 free slots.
+  for (let write = 1, deaths = 2; deaths > 1; write += 50) {
+    const stage = newStage([Infinity, write]);
+    const slot = stage.main.mail.reserve(0);
+    await stage.step(({ thread }) => {
+      thread.buffers.allocate(THREAD_OWNER, 1);
+      stage.die(2);
+      thread.mail.release(slot);
+    });
+    ({ deaths } = stage);
+    expect([write, slotsUsed(stage)]).toEqual([write, 0]);
+  }
+});

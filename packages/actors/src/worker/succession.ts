@@ -101,11 +101,11 @@ export class Succession {
     await quiescence(this.#thread, this.#pause);
     const lost = survey.end();
     relations.end();
+    // The first that is freed ends what the block says of another's slot (SURVEY-3).
+    for (const slot of lost.empty) this.#thread.memory.slots.transfer(slot, this.#thread.index);
     slots.adopt(this.#thread.index, (slot) => {
       if (lost.empty.has(slot)) this.#free(slot);
-      lost.empty.delete(slot);
     });
-    for (const slot of lost.empty) this.#free(slot);
     this.#words[this.#at + own.releasing] = 0;
     await this.#restoreMail(lost);
     this.#mail.handoffs.recover();

@@ -1,4 +1,5 @@
 /** What the owner of an actor mends after the death of a thread that was sending to it. */
+import { indexOfId } from './actor-id.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import { settleDebts } from './mail-account.js';
 import type { Doubt } from './protocol.js';
@@ -13,7 +14,7 @@ const SLOT_WORDS = MessageSlot.size / 4;
 const THREAD_WORDS = ThreadBlock.size / 4;
 const SETTLE_TRIES = 1_000;
 const { plain, word } = ActorBlock;
-const { next, toLow, toHigh } = MessageSlot.plain;
+const { next, toLow } = MessageSlot.plain;
 
 /** What a thread was sending; undefined unless it is marked dead. */
 export function doubtOf({ words, mail }: ActorThread, dead: number): Doubt | undefined {
@@ -60,15 +61,12 @@ export function recoverMark({ words, mail }: ActorThread, { dead, lives, actor }
     mail.notices.recover(actor, mark);
 }
 
-/** True for a whole message to this very actor that is in nobody's hands. */
+/** True for a whole message in nobody's hands, to this actor or an earlier one of its block. */
 function isDropped(thread: ActorThread, block: number, doubt: Doubt): boolean {
-  const { slot } = doubt;
+  const { actor, slot } = doubt;
   const { words, mail } = thread;
   const at = mail.slotBase + slot * SLOT_WORDS;
-  const isMessage =
-    isStillInDoubt(thread, doubt) &&
-    words[at + toLow] === words[block + word.idLow] &&
-    words[at + toHigh] === words[block + word.idHigh];
+  const isMessage = isStillInDoubt(thread, doubt) && indexOfId(words[at + toLow]) === actor;
   return isMessage && words[block + plain.activation] !== slot && !isQueued(thread, block, slot);
 }
 

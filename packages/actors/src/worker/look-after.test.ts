@@ -1,6 +1,7 @@
 /** Doubts are settled while the successor and all others run again (WORKERS-2). */
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import { countDeadLetters } from '../dead-letters.js';
 import { settleDoubt } from '../doubt.js';
 import { usage } from '../fixtures/series.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
@@ -25,6 +26,21 @@ test.each([
   words[mail.slotBase + (slot * MessageSlot.size) / 4 + MessageSlot.plain.toLow] = low;
   lookAfter(owner.thread, owner.scheduler, { dead, lives, actor: id.index, slot });
   expect(memory.slots.isTaken(slot)).toBe(isKept);
+});
+
+test('ACTORS-W4: the message in doubt is refused when its block has the next actor', () => {
+  const stepped = steppedSystem({ behaviours: [Idler], maxActors: 1 });
+  const [owner, { thread: { mail, words, memory, index: dead } }] = stepped.workers;
+  const ended = stepped.spawn(0, Idler);
+  const { low, high } = ended as unknown as ActorRefObject; // its id's words
+  const slot = mail.open(low, high, 0, 0);
+  words[mail.slotBase + (slot * MessageSlot.size) / 4 + MessageSlot.plain.toLow] = low;
+  mail.notices.leave();
+  stepped.exit(ended, 'killed');
+  stepped.step(0);
+  const next = stepped.spawn(0, Idler);
+  lookAfter(owner.thread, owner.scheduler, { dead, lives: 1, actor: next.id.index, slot });
+  expect([usage(memory, next), countDeadLetters(memory).workerLost]).toEqual([[0, 0], 1]);
 });
 
 test('ACTORS-O1: an actor in doubt that a living worker hands over is taken once', () => {

@@ -10,8 +10,8 @@
  *   Messages by reference have died with their values and are returned (ACTORS-O7).
  * SUCCESSION-3: it may die anywhere itself. Its successor then does all this again.
  * SUCCESSION-4: lost is at most what the dead thread was making or freeing: a block of the heap,
- *   an actor's index without an actor, a relation's record. The reply that it was sending comes
- *   (reply-in-doubt.ts).
+ *   an actor's index without an actor, a relation's record, a credit of a mailbox whose actor has
+ *   ended. The reply that it was sending comes (reply-in-doubt.ts).
  * SUCCESSION-5: a signal has its effect once. A supervisor acts on an exit without waiting for the
  *   successor, so a start or an exit that came again would be one of the next incarnation.
  * SUCCESSION-6: the block of an actor that it has ended for good may be another worker's at once,

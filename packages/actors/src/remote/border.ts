@@ -11,6 +11,8 @@
  *   another kind may hold its own source.
  * BORDER-4: what a node is told about a block that it has addressed or asked for names that block
  *   (`idHere`), also if it is a stand-in. The node finds its own stand-in by that id alone.
+ * BORDER-5: a reference in a payload stays one. If its actor has ended before it crosses, it is of
+ *   an actor that has ended, with the index 0.
  */
 import { msgpackCodec } from '@ganglion/runtime';
 import type { Codec } from '@ganglion/runtime/contract';
@@ -65,7 +67,7 @@ export const NO_REFS: Carried = Object.freeze({ isValue: false, refs: [] });
 const ONE_REF: Carried = Object.freeze({ isValue: false, refs: [0] });
 /** Of a reference that names no actor. */
 const NO_ACTOR: IdWords = Object.freeze({ low: 0, high: 0 });
-/** Of one whose actor is no more. Zeros are an unset field, and the id of block 0 as well. */
+/** Not zeros: those are an unset field, and the id in block 0, which would take mail. */
 const ENDED: IdWords = Object.freeze({ low: idLow(0, 1), high: 0 });
 
 /** See the file's header. */
@@ -84,7 +86,7 @@ export class Border {
       },
       (payload) => {
         const [low = 0, high = 0, behaviour = -1] = payload as readonly number[];
-        const id = this.#entering({ low, high }, behaviour);
+        const id = this.#inPayload({ low, high }, behaviour);
         return parts.thread.makeRef(id.low, id.high);
       },
     );
@@ -154,7 +156,7 @@ export class Border {
     for (const [n, at] of refs.entries()) {
       if (words[at] === 0) continue;
       const id = { low: words[at] ?? 0, high: words[at + 1] ?? 0 };
-      const here = this.#entering(id, behaviours[n] ?? -1);
+      const here = this.#inPayload(id, behaviours[n] ?? -1);
       words[at] = here.low;
       words[at + 1] = here.high;
     }
@@ -234,6 +236,12 @@ export class Border {
     return own;
   }
 
+  /** BORDER-5. */
+  #inPayload(actor: IdWords, number: number): IdWords {
+    const here = this.#entering(actor, number);
+    return here.low === 0 ? ENDED : here;
+  }
+
   #entering(actor: IdWords, number: number): IdWords {
     const own = this.ownOf(actor);
     if (own !== undefined) return own;
@@ -241,8 +249,7 @@ export class Border {
     const keyed = isOfPeer ? keyedBy(this.#peer as Peer, idKey(actor.low, actor.high)) : undefined;
     if (keyed !== undefined) return keyed;
     const behaviour = this.#peer === undefined ? number : this.#peer.behaviours.get(number);
-    const id = behaviour === undefined ? NO_ACTOR : this.#parts.standInFor(actor, behaviour);
-    return id.low === 0 ? ENDED : id;
+    return behaviour === undefined ? NO_ACTOR : this.#parts.standInFor(actor, behaviour);
   }
 }
 

@@ -155,6 +155,22 @@ test('so does memory of a device', async () => {
   expect(await settled(nodes, device.ask.get())).toBe(16);
 });
 
+test.each([
+  'meet', 'greet',
+] as const)('BORDER-5: an actor that ends before %s crosses has ended there', async (way) => {
+  const nodes = cluster('a', 'b');
+  const near = nodes.system('a');
+  const notes = near.spawnOn('b', Notes, 'first');
+  const counter = near.spawn(0, Counter, { count: 0 });
+  await nodes.settle();
+  notes.tell[way]({ counter });
+  near.exit(counter, 'killed');
+  near.step(0);
+  await nodes.settle();
+  const texts = nodes.system('b').exits.map(({ text }) => text);
+  expect(texts).toEqual([expect.stringContaining('an actor with index 0 has ended')]);
+});
+
 test('an actor is found by its name on another node, or has ended', async () => {
   const nodes = cluster('a', 'b');
   const total = nodes.system('b').spawn(1, Counter, { count: 5 });

@@ -31,8 +31,9 @@ const LIVES_SHIFT = 12;
 export function beginReply({ words, mail, index }: ActorThread, at: number): void {
   const { slotBase, threadBlock } = mail;
   const reply = slotBase + words[at + REPLY_SLOT] * SLOT_WORDS;
-  words[reply + ASK_THREAD] = index | (words[threadBlock + LIVES] << LIVES_SHIFT);
+  // First: the request that was named until now may have had the same slot for its reply.
   words[threadBlock + ANSWERED] = (at - slotBase) / SLOT_WORDS;
+  words[reply + ASK_THREAD] = index | (words[threadBlock + LIVES] << LIVES_SHIFT);
 }
 
 /** What a thread that has died was sending; asked before its death is counted in its block. */

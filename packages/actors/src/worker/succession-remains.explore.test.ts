@@ -1,14 +1,19 @@
-/** What a worker was in the midst of when it died: an init, a timer, a send, a slot's return. */
+/**
+ * What a worker was in the midst of when it died: an init, a timer, a send, a reply.
+ * @module-tag long
+ */
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import { THREAD_OWNER } from '../buffers.js';
 import { countDeadLetters } from '../dead-letters.js';
+import type { ActorsError } from '../errors.js';
 import { DyingWorker, FAR, NEAR } from '../fixtures/dying-worker.js';
 import { systemStats } from '../inspect.js';
-import { u32 } from '../kinds.js';
+import { reply, u32 } from '../kinds.js';
 
 let inits = 0;
 let onInit = (): void => undefined;
+let onAsk = (): void => undefined;
 let handled: number[] = [];
 
 const Keeper = actor(import.meta.url, 'Keeper', {
@@ -22,15 +27,20 @@ const Keeper = actor(import.meta.url, 'Keeper', {
 
 const Noter = actor(import.meta.url, 'Noter', {
   state: {},
-  messages: { note: { n: u32 }, arm: {} },
+  messages: { note: { n: u32 }, arm: {}, ask: reply(u32) },
   receive: {
     note: (_self, { n }) => void handled.push(n),
     arm: (self) => void self.after(5, self.ref).note({ n: 0 }),
+    ask: (_self, message) => {
+      onAsk();
+      message.reply(1);
+    },
   },
 });
 
 function newStage(deathsAt: readonly number[] = []): DyingWorker {
-  [inits, onInit, handled] = [0, () => undefined, []];
+  [inits, handled] = [0, []];
+  onInit = onAsk = () => undefined;
   return new DyingWorker([Keeper, Noter], deathsAt);
 }
 
@@ -118,3 +128,15 @@ test('SURVEY-3: the slot that a worker was giving back survives its successor to
     expect([write, slotsUsed(stage)]).toEqual([write, 0]);
   }
 });
+
+test('DOUBT-1: a reply in the slot of the one before is sent once', () =>
+  atEachAccess(async (stage, access) => {
+    const noter = stage.spawnOf(Noter, NEAR, {});
+    await Promise.all([noter.ask.ask(), stage.settle()]);
+    onAsk = () => stage.die(access);
+    const outcome = noter.ask.ask().catch(({ code }: ActorsError) => code);
+    await stage.step();
+    await outlive(stage);
+    expect([1, 'ACTORS_RESTARTED']).toContain(await outcome);
+    expect([access, slotsUsed(stage)]).toEqual([access, 0]);
+  }));

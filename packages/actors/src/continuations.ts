@@ -62,6 +62,14 @@ export function forgetSender(stamp: Stamp, index: number): void {
   if (--underWay === 0) removeHooks();
 }
 
+/** Runs code of other threads that share this isolate, as those of a stepped system do. */
+export function withoutSender(run: () => void): void {
+  const outer = present;
+  present = undefined;
+  run();
+  present = outer;
+}
+
 function kept(run: Code, stamp: Stamp): Code {
   if (!isAsyncFunction(run)) return run;
   if (!isGeneratorFunction(run as unknown))

@@ -4,6 +4,7 @@ import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { i32, ref, reply, u32 } from '../kinds.js';
 import { child, supervisor } from '../supervisor-spec.js';
+import { tracer } from '../tracer.js';
 import { exploreOrders, OrderError, steppedSystem } from './index.js';
 import type { OrderOptions, OrderScenario } from './index.js';
 
@@ -63,6 +64,33 @@ async function failureOf(options: OrderOptions, scenario: OrderScenario): Promis
   }
   throw new Error('every order went well');
 }
+
+/** Has a bug: the buyer may be at the shop before the last thing is taken. */
+const Rash = actor(import.meta.url, 'Rash', {
+  state: { shop: ref<typeof Shop>(), buyer: ref<typeof Careful>() },
+  messages: { serve: reply(u32) },
+  receive: {
+    serve: async ({ state }, message) => {
+      const bought = state.buyer?.ask.buy();
+      state.shop?.tell.take();
+      message.reply((await bought) ?? 0);
+    },
+  },
+});
+
+test('ORDERS-4: a bug between two sends of one turn is found within turns alone', async () => {
+  const options = { behaviours: [Shop, Careful, Rash], seeds: 30 };
+  const scenario: OrderScenario = async (system) => {
+    const shop = system.spawn(0, Shop, { stock: 1 });
+    const buyer = system.spawn(1, Careful, shop);
+    expect(await system.spawn(0, Rash, { shop, buyer }).ask.serve()).toBe(0);
+  };
+  await exploreOrders(options, scenario);
+  const { seed, order } = await failureOf({ ...options, withinTurns: true }, scenario);
+  expect(order).toContain('worker 1 meanwhile');
+  const again = await failureOf({ ...options, withinTurns: true, seeds: [seed] }, scenario);
+  expect(again.order).toEqual(order);
+});
 
 describe('a bug that only some orders show', () => {
   test('is found, and its mend holds under every order', async () => {
@@ -179,6 +207,10 @@ describe('a scenario that does not end', () => {
     );
     await expect(exploreOrders({ behaviours: [], driftMs: -1 }, none)).rejects.toThrow(
       'driftMs is -1, must be 0 or more',
+    );
+    const traced = { behaviours: [], tracer: tracer(import.meta.url, 'None', () => ({})) };
+    await expect(exploreOrders({ ...traced, withinTurns: true }, none)).rejects.toThrow(
+      'withinTurns takes the place of a tracer',
     );
   });
 });

@@ -8,12 +8,15 @@
  *   actors, signals before messages, one turn at a time.
  * ORDERS-3: timers that are due later come when nothing else can move; a little time passes at
  *   random. So time-outs do not end what is only slow.
+ * ORDERS-4: with `withinTurns` other threads also go on while one is in the midst of its step
+ *   (pauses.ts), and those may pause in turn. Neither promises nor time go on meanwhile.
  */
 import assert from 'node:assert/strict';
 import { seededRandom } from '@ganglion/runtime';
 import type { Random } from '@ganglion/runtime/contract';
 import { textOf } from '../errors.js';
 import type { SteppedEnd } from './end.js';
+import { Pauses } from './pauses.js';
 import { steppedSystem } from './stepped.js';
 import type { SteppedOptions, SteppedSystem } from './stepped.js';
 
@@ -28,11 +31,16 @@ export type OrderOptions = Omit<SteppedOptions, 'seed'> & {
   readonly stepsMax?: number;
   /** The most that passes at random between two steps, in ms. @default 1 */
   readonly driftMs?: number;
+  /**
+   * Other threads also go on within a turn: around its handlers, after each of its sends, and
+   * before its exit is seen. Takes the place of a `tracer`. @default false
+   */
+  readonly withinTurns?: boolean;
 };
 
 /** Defaults of `exploreOrders`. */
-export const orderDefaults: Required<Pick<OrderOptions, 'seeds' | 'stepsMax' | 'driftMs'>> =
-  Object.freeze({ seeds: 100, stepsMax: 100_000, driftMs: 1 });
+export const orderDefaults: Required<Omit<OrderOptions, keyof SteppedOptions>> =
+  Object.freeze({ seeds: 100, stepsMax: 100_000, driftMs: 1, withinTurns: false });
 
 /** How much was run. */
 export interface OrderExploration {
@@ -66,6 +74,9 @@ const QUIET_ROUNDS = 5;
 const IDLE_SHARE = 8;
 /** After one step of so many, time passes. */
 const DRIFT_SHARE = 4;
+/** In one pause of so many others go on, for at most so many steps. */
+const PAUSE_SHARE = 3;
+const PAUSE_STEPS_MAX = 8;
 
 /**
  * Runs the scenario once for each seed, until one fails.
@@ -75,14 +86,15 @@ export async function exploreOrders(
   options: OrderOptions,
   scenario: OrderScenario,
 ): Promise<OrderExploration> {
-  const { seeds, stepsMax, driftMs, ...system } = { ...orderDefaults, ...options };
+  const { seeds, stepsMax, driftMs, withinTurns, ...system } = { ...orderDefaults, ...options };
   assert(stepsMax > 0, `stepsMax is ${stepsMax}, must be over 0`);
   assert(driftMs >= 0, `driftMs is ${driftMs}, must be 0 or more`);
+  assert(!withinTurns || system.tracer === undefined, 'withinTurns takes the place of a tracer');
   const all = typeof seeds === 'number' ? Array.from({ length: seeds }, (_, n) => n + 1) : seeds;
   assert(all.length > 0, 'seeds must name at least one seed');
   let steps = 0;
   for (const seed of all) {
-    const run = new OrderedRun(steppedSystem({ ...system, seed }), seed, { stepsMax, driftMs });
+    const run = new OrderedRun(system, seed, { stepsMax, driftMs, withinTurns });
     steps += await run.complete(scenario);
   }
   return { runs: all.length, steps };
@@ -91,6 +103,7 @@ export async function exploreOrders(
 interface Bounds {
   readonly stepsMax: number;
   readonly driftMs: number;
+  readonly withinTurns: boolean;
 }
 
 class OrderedRun {
@@ -99,11 +112,15 @@ class OrderedRun {
   readonly #bounds: Bounds;
   readonly #random: Random;
   readonly #order: string[] = [];
+  readonly #pauses = new Pauses(() => this.#meanwhile());
   #quiet = 0;
+  /** The first end that threw. */
+  #thrown: { readonly told: string; readonly error: unknown } | undefined;
   #ended: { readonly error: unknown } | 'well' | undefined;
 
-  constructor(system: SteppedSystem, seed: number, bounds: Bounds) {
-    this.#system = system;
+  constructor(options: SteppedOptions, seed: number, bounds: Bounds) {
+    const tracer = bounds.withinTurns ? this.#pauses.tracer : options.tracer;
+    this.#system = steppedSystem({ ...options, seed, tracer });
     this.#seed = seed;
     this.#bounds = bounds;
     this.#random = seededRandom(seed);
@@ -118,11 +135,12 @@ class OrderedRun {
       (error: unknown) => (this.#ended = { error }),
     );
     await this.#system.time.run(0);
-    while (this.#ended === undefined) {
+    while (this.#ended === undefined && this.#thrown === undefined) {
       if (this.#order.length >= this.#bounds.stepsMax) this.#fail('the scenario still runs');
       await this.#step();
     }
-    if (this.#ended !== 'well') this.#fail(textOf(this.#ended.error), this.#ended.error);
+    if (this.#thrown !== undefined) this.#fail(this.#thrown.told, this.#thrown.error);
+    if (this.#ended !== 'well') this.#fail(textOf(this.#ended?.error), this.#ended?.error);
     return this.#order.length;
   }
 
@@ -133,22 +151,37 @@ class OrderedRun {
       await this.#pass();
       return;
     }
-    this.#quiet = 0;
-    this.#order.push(end.name);
-    try {
-      end.step();
-    } catch (error) {
-      this.#fail(`${end.name} threw: ${textOf(error)}`, error);
-    }
+    this.#take(end, end.name);
     const drifts = this.#random.below(DRIFT_SHARE) === 0;
     await time.run(drifts ? this.#random.float() * this.#bounds.driftMs : 0);
   }
 
+  /** Keeps what the end throws: within a pause that would reach another thread's code. */
+  #take(end: SteppedEnd, shown: string): void {
+    this.#quiet = 0;
+    this.#order.push(shown);
+    try {
+      end.step();
+    } catch (error) {
+      this.#thrown ??= { told: `${end.name} threw: ${textOf(error)}`, error };
+    }
+  }
+
+  /** ORDERS-4. */
+  #meanwhile(): void {
+    if (this.#ended !== undefined || this.#random.below(PAUSE_SHARE) !== 0) return;
+    for (let left = 1 + this.#random.below(PAUSE_STEPS_MAX); left > 0; left--) {
+      const end = this.#choose();
+      if (end === undefined) return;
+      this.#take(end, `${end.name} meanwhile`);
+    }
+  }
+
   #choose(): SteppedEnd | undefined {
-    const busy = this.#system.ends.filter(({ hasWork }) => hasWork);
+    const busy = this.#pauses.free(this.#system.ends).filter(({ hasWork }) => hasWork);
     if (busy.length === 0) return undefined;
-    const { workers } = this.#system;
-    const among = this.#random.below(IDLE_SHARE) === 0 ? workers : busy;
+    const workers = this.#pauses.free(this.#system.workers);
+    const among = this.#random.below(IDLE_SHARE) === 0 && workers.length > 0 ? workers : busy;
     return among[this.#random.below(among.length)];
   }
 

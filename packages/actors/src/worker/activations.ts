@@ -96,8 +96,9 @@ export class Activations {
     forgetSender(this.stamp, index);
   }
 
-  clear(index: number): void {
-    this.words[this.blocks + index * BLOCK_WORDS + ACTIVATION] = 0;
+  /** @param exits its exit follows: a successor would else let it go on (SUCCESSION-1) */
+  clear(index: number, exits = false): void {
+    this.words[this.blocks + index * BLOCK_WORDS + ACTIVATION] = exits ? ACTIVE : 0;
   }
 
   /** The generator handler that an actor is in, if it is in one. */

@@ -8,8 +8,8 @@ import type { ActorSelf } from './self.js';
 const INSTANCE = ActorBlock.plain.instance;
 /** In place of a place: its state is a snapshot (SNAPSHOT-1). */
 export const IN_TRANSIT = -1;
-/** The same from when its init begins: a successor would else run that again (SUCCESSION-1). */
-export const IN_INIT = -2;
+/** The same while its state is being made or given up: a successor ends it (SUCCESSION-1). */
+export const UNKEPT = -2;
 
 /** See the file's header. */
 export class Instances {
@@ -32,8 +32,8 @@ export class Instances {
     this.words[block + INSTANCE] = place + 1;
   }
 
-  /** Forgets the `self` of an actor and returns it, if it has one. @param mark 0 or IN_TRANSIT */
-  drop(block: number, mark = 0): ActorSelf | undefined {
+  /** Forgets the `self` of an actor and returns it, if it has one. @param mark in its place */
+  drop(block: number, mark: number = UNKEPT): ActorSelf | undefined {
     const place = this.words[block + INSTANCE] - 1;
     if (place < 0) return undefined;
     const self = this.selves[place];

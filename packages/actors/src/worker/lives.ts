@@ -171,7 +171,7 @@ export class Lives {
       this.retire(index, self, view);
       endUnanswered(this.thread, slot);
       if (!moveToFollower(this.thread.mail, slot)) this.thread.finish(slot);
-      this.activations.clear(index);
+      this.activations.clear(index, self.stopRequested);
       if (self.stopRequested) this.end(index, 'normal');
       else if (this.news.run(index))
         this.thread.mail.reschedule(index, this.blockOf(index));
@@ -179,7 +179,7 @@ export class Lives {
     const rejected = (error: unknown): void => {
       this.retire(index, self, view);
       this.failInHand(index, slot, 'crashed', error);
-      this.activations.clear(index);
+      this.activations.clear(index, true);
       this.end(index, 'crashed', error);
     };
     if (isThenable(result)) {

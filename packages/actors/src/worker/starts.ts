@@ -13,7 +13,7 @@ import type { ActorThread } from '../thread.js';
 import { importAll, missingPrograms, UnknownBehaviours } from '../unknown-behaviours.js';
 import type { Activation, Activations } from './activations.js';
 import { isFenced } from './fence.js';
-import { IN_INIT, IN_TRANSIT } from './instances.js';
+import { IN_TRANSIT, UNKEPT } from './instances.js';
 import type { Instances } from './instances.js';
 import { ActorSelf } from './self.js';
 import type { WorkerHome } from './self.js';
@@ -160,7 +160,7 @@ export class Starts {
         stamp.setFrom(0, 0);
       }
     };
-    this.#words[block + plain.instance] = IN_INIT;
+    this.#words[block + plain.instance] = UNKEPT;
     this.#become(index, init, 'startFailed', () => this.#started(index, block));
   }
 

@@ -1,8 +1,8 @@
 /**
- * What a worker was in the midst of when it died: an init, a timer, a send, a reply.
+ * What a worker was in the midst of when it died: an init, an exit, a timer, a send, a reply.
  * @module-tag long
  */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import { THREAD_OWNER } from '../buffers.js';
 import { countDeadLetters } from '../dead-letters.js';
@@ -15,22 +15,38 @@ let inits = 0;
 let onInit = (): void => undefined;
 let onAsk = (): void => undefined;
 let handled: number[] = [];
+let rejectHandler = (): void => undefined;
+
+/** A promise whose reaction the test runs, so that its worker can die in that. */
+function awaited(): Promise<void> {
+  const promise = new Promise<void>(() => undefined);
+  vi.spyOn(promise, 'then').mockImplementation((_fulfilled, rejected) => {
+    rejectHandler = () => void rejected?.(new Error('as told'));
+    return new Promise(() => undefined);
+  });
+  return promise;
+}
 
 const Keeper = actor(import.meta.url, 'Keeper', {
   init: () => {
     inits += 1;
     onInit();
   },
-  messages: { arm: {}, ring: {} },
-  receive: { arm: (self) => void self.after(5, self.ref).ring(), ring: () => undefined },
+  messages: { arm: {}, ring: {}, wait: {} },
+  receive: {
+    arm: (self) => void self.after(5, self.ref).ring(),
+    ring: () => undefined,
+    wait: awaited,
+  },
 });
 
 const Noter = actor(import.meta.url, 'Noter', {
   state: {},
-  messages: { note: { n: u32 }, arm: {}, ask: reply(u32) },
+  messages: { note: { n: u32 }, arm: {}, ask: reply(u32), wait: {} },
   receive: {
     note: (_self, { n }) => void handled.push(n),
     arm: (self) => void self.after(5, self.ref).note({ n: 0 }),
+    wait: awaited,
     ask: (_self, message) => {
       onAsk();
       message.reply(1);
@@ -67,6 +83,30 @@ test('SUCCESSION-1: an actor whose init has run does not get another', () =>
     await stage.step();
     await outlive(stage);
     expect([access, inits]).toEqual([access, 1]);
+  }));
+
+test.each([
+  ['isolate', Keeper], ['shared', Noter],
+] as const)('SUCCESSION-1: with %s state, who fails after an await does not go on', (_, Waiter) =>
+  atEachAccess(async (stage, access) => {
+    const waiter = stage.spawnOf(Waiter, NEAR, undefined);
+    waiter.tell.wait();
+    await stage.step();
+    stage.die(access);
+    await stage.step(() => rejectHandler());
+    await outlive(stage);
+    expect([access, waiter.incarnation, slotsUsed(stage)]).toEqual([access, 2, 0]);
+  }));
+
+test('SUCCESSION-1: an actor that has given up its state for an exit does not go on', () =>
+  atEachAccess(async (stage, access) => {
+    const keeper = stage.spawnOf(Keeper, NEAR, undefined);
+    await stage.step();
+    const { index } = keeper.id;
+    stage.die(access);
+    await stage.step(({ scheduler }) => scheduler.lives.end(index, 'crashed'));
+    await outlive(stage);
+    expect([access, keeper.incarnation]).toEqual([access, 2]);
   }));
 
 test('TIMERS-5: the slot of a timer that was coming due is freed with its lost actor', () =>

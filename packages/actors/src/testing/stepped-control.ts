@@ -21,6 +21,8 @@ export interface SteppedControlParts {
   readonly thread: ActorThread;
   readonly takeWorker: () => number;
   readonly onEvent: (event: SystemEvent) => void;
+  /** A message is in the port, in either direction. */
+  readonly onPost: () => void;
   readonly place: ControlParts['place'];
 }
 
@@ -33,11 +35,12 @@ export class SteppedControl {
   readonly #reports: number;
   readonly #words: Int32Array;
   readonly #onEvent: (event: SystemEvent) => void;
+  readonly #onPost: () => void;
   readonly #toControl: ToControl[] = [];
   readonly #toMain: FromControl[] = [];
   #onLeft: ((refusal: string | undefined) => void) | undefined;
 
-  constructor({ main, thread, takeWorker, onEvent, place }: SteppedControlParts) {
+  constructor({ main, thread, takeWorker, onEvent, onPost, place }: SteppedControlParts) {
     const { memory, askTimeoutMs } = thread;
     const { checks, turnReportMs, turnLimitMs, ...rest } = actorSystemDefaults;
     const { stackMiB, workerHeapMiB, workerYoungHeapMiB } = rest;
@@ -48,6 +51,7 @@ export class SteppedControl {
     const outside = { cluster: none, pinning: none, scheduler: none, tracer: none };
     const fixed = { sizes, shared, arenas, seed: 0, askTimeoutMs, checks, outside, cpus: [] };
     this.#onEvent = onEvent;
+    this.#onPost = onPost;
     this.#words = thread.words;
     this.#reports = region.plan.sections.system.word + SystemBlock.word.reportStack;
     this.#sleeper = new Sleeper(thread);
@@ -65,7 +69,10 @@ export class SteppedControl {
       thread,
       threads: { cpuCount: 1, start: startsNone },
       workerEntry: new URL('none:'),
-      post: (message) => this.#toMain.push(structuredClone(message)),
+      post: (message) => {
+        this.#toMain.push(structuredClone(message));
+        onPost();
+      },
       place,
     });
     this.ends = [
@@ -83,6 +90,7 @@ export class SteppedControl {
   /** As the main thread posts. */
   post(message: ToControl): void {
     this.#toControl.push(structuredClone(message));
+    this.#onPost();
   }
 
   /** As of a system with threads, which then stops. @throws ActorsError ACTORS_UNREACHABLE */

@@ -26,6 +26,7 @@ import type { ControlParts } from '../control/control.js';
 import { ActorsError } from '../errors.js';
 import type { ExitListener } from '../exit-event.js';
 import { GuardedQueue } from '../guarded-queue.js';
+import { ThreadBlock } from '../layouts.js';
 import { GENERATIONS, MAX_WORKERS } from '../limits.js';
 import { SystemMemory } from '../memory.js';
 import type { MemorySizes } from '../memory.js';
@@ -282,12 +283,13 @@ class Stepped implements SteppedSystem {
   }
 
   #newControl(): SteppedControl {
-    const { place } = this.#options;
+    const { place, onWake = () => undefined } = this.#options;
     return new SteppedControl({
       main: this.main,
       thread: this.#threadAt(CONTROL_THREAD, place && new RunQueue(this.memory.blockCount)),
       takeWorker: () => (this.#nextWorker = (this.#nextWorker + 1) % this.workers.length),
       onEvent: (event) => this.events.push(event),
+      onPost: onWake,
       place,
     });
   }
@@ -315,6 +317,8 @@ class Stepped implements SteppedSystem {
     if (onWake !== undefined) {
       thread.mail.notices.wake = onWake;
       thread.mail.runQueue.onFirst = onWake;
+      // Generated tells call `wake` only for a thread that says so (NOTICE-4).
+      thread.words[thread.mail.threadBlock + ThreadBlock.word.sleeping] = 1;
     }
     return thread;
   }

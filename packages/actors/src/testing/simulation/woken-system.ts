@@ -5,6 +5,7 @@
  * WOKEN-1: nothing looks for work that was not announced, so a lost wake-up shows as a standstill.
  */
 import type { HostParts } from '@ganglion/runtime/testing';
+import type { SteppedEnd } from '../end.js';
 import { steppedSystem } from '../stepped.js';
 import type { SteppedOptions, SteppedSystem } from '../stepped.js';
 
@@ -26,26 +27,23 @@ export function wokenSystem(
   options: SteppedOptions,
 ): WokenSystem {
   let isDue = false;
-  let stalledUntilMs = 0;
-  const wakeIn = (ms: number): void => {
+  let stalls = 0;
+  const wake = (): void => {
     if (isDue) return;
     isDue = true;
-    timers.after(ms, step);
+    timers.after(random.float() * DELAY_MS_MAX, step);
   };
-  const wake = (): void => wakeIn(random.float() * DELAY_MS_MAX);
   const system = steppedSystem({ ...options, machine: { clock, timers }, onWake: wake });
-  const { ends, workers } = system;
-  const others = ends.filter((end) => !workers.some((worker) => worker === end));
+  const { workers } = system;
+  const mayGoOn = (end: SteppedEnd): boolean =>
+    end.hasWork && (stalls === 0 || !workers.some((worker) => worker === end));
 
   function step(): void {
     isDue = false;
-    const stalledMs = stalledUntilMs - clock.monotonicMs();
-    const busy = (stalledMs > 0 ? others : ends).filter(({ hasWork }) => hasWork);
+    const { ends } = system;
+    const busy = ends.filter(mayGoOn);
     const chosen = busy[random.below(Math.max(1, busy.length))];
-    if (chosen === undefined) {
-      if (stalledMs > 0) wakeIn(stalledMs);
-      return;
-    }
+    if (chosen === undefined) return;
     const worker = workers.findIndex((each) => each === chosen);
     const budget = random.below(BUDGET_MAX);
     // A step of a single message also offers and asks for actors.
@@ -56,7 +54,11 @@ export function wokenSystem(
   return {
     system,
     stall: (ms) => {
-      stalledUntilMs = clock.monotonicMs() + ms;
+      stalls += 1;
+      timers.after(ms, () => {
+        stalls -= 1;
+        wake();
+      });
     },
   };
 }

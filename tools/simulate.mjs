@@ -9,28 +9,31 @@ import { inRoot } from './bootstrap/paths.mjs';
 import { fail, MISUSED, readIntegers } from './command/options.mjs';
 
 const USAGE = `npm run simulate -- [--seed N] [--seeds N] [--nodes N] [--voters N] [--minutes N]
+                    [--workload W]
   --seed N      the first seed; default 1
   --seeds N     how many, one after the other; default 1
   --nodes N     of a cluster, 3 to 64; default 5
   --voters N    of them at most, 1, 3, 5 or 7; default 7
-  --minutes N   of virtual time; default 10`;
+  --minutes N   of virtual time; default 10
+  --workload W  pairs: actors that talk, a singleton, a store; moves: sharded actors, a tree,
+                a name, links, buffers, systems that leave; default pairs`;
 
 const RANGES = {
   seed: [0, 2 ** 32], seeds: [1, 1e6], nodes: [3, 64], voters: [1, 7], minutes: [1, 10_000],
 };
 const DEFAULTS = { seed: 1, seeds: 1, nodes: 5, voters: 7, minutes: 10 };
 
-const options = readIntegers(USAGE, RANGES, DEFAULTS);
+const options = readIntegers(USAGE, RANGES, DEFAULTS, { workload: ['pairs', 'moves'] });
 if (options.voters % 2 === 0) fail(`--voters is ${options.voters}, must be 1, 3, 5 or 7`, MISUSED);
 
 const module = inRoot('packages/actors/dist/testing/index.js');
 const { simulateActors } = await import(pathToFileURL(module).href);
-const { seeds, nodes, voters: votersMax, minutes } = options;
+const { seeds, nodes, voters: votersMax, minutes, workload } = options;
 const failed = [];
 for (let seed = options.seed; seed < options.seed + seeds; seed += 1) {
   const before = process.cpuUsage();
   const startMs = performance.now();
-  const report = await simulateActors({ seed, nodes, votersMax, windows: { minutes } });
+  const report = await simulateActors({ seed, nodes, votersMax, workload, windows: { minutes } });
   const { violations, trace, counts, virtualMs } = report;
   const { user, system } = process.cpuUsage(before);
   const wallMs = performance.now() - startMs;
@@ -38,7 +41,7 @@ for (let seed = options.seed; seed < options.seed + seeds; seed += 1) {
   for (const violation of violations) process.stdout.write(`${violation}\n`);
   if (violations.length > 0) {
     const again = `--seed ${seed} --nodes ${nodes} --voters ${votersMax} --minutes ${minutes}`;
-    process.stdout.write(`again: npm run simulate -- ${again}\n`);
+    process.stdout.write(`again: npm run simulate -- ${again} --workload ${workload}\n`);
     failed.push(seed);
     process.exitCode = 1;
   }

@@ -42,14 +42,24 @@ export function readOptions(usage, options, check = () => undefined) {
   return values;
 }
 
-/** `readOptions` for a command whose options are all integers, each within its `[min, max]`. */
-export function readIntegers(usage, ranges, defaults) {
-  const known = Object.fromEntries(Object.keys(ranges).map((name) => [name, { type: 'string' }]));
+/**
+ * `readOptions` for a command whose options are integers, each within its `[min, max]`, but for
+ * `choices`: each of those is one of its words, the first by default.
+ */
+export function readIntegers(usage, ranges, defaults, choices = {}) {
+  const names = Object.keys({ ...ranges, ...choices });
+  const known = Object.fromEntries(names.map((name) => [name, { type: 'string' }]));
   const given = readOptions(usage, known);
-  return Object.fromEntries(Object.entries(ranges).map(([name, [min, max]]) => {
+  const chosen = Object.entries(choices).map(([name, words]) => {
+    const word = given[name] ?? words[0];
+    if (!words.includes(word)) fail(`--${name} is ${word}, must be ${words.join(' or ')}`, MISUSED);
+    return [name, word];
+  });
+  const integers = Object.entries(ranges).map(([name, [min, max]]) => {
     const value = given[name] === '' ? Number.NaN : Number(given[name] ?? defaults[name]);
     const isFine = Number.isInteger(value) && value >= min && value <= max;
     if (!isFine) fail(`--${name} is ${given[name]}, must be an integer ${min} to ${max}`, MISUSED);
     return [name, value];
-  }));
+  });
+  return Object.fromEntries([...integers, ...chosen]);
 }

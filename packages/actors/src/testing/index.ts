@@ -13,7 +13,7 @@ export type { OrderExploration, OrderOptions, OrderScenario } from './orders.js'
 // Whole clusters from a seed
 export { simulateActors } from './simulation/simulate-actors.js';
 export type { ActorSimulationOptions } from './simulation/simulate-actors.js';
-export type { Breakage } from './simulation/actor-program.js';
+export type { Breakage } from './simulation/member-system.js';
 
 // Deaths on demand
 export { killWorker } from './kill-worker.js';

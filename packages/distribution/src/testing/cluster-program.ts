@@ -26,6 +26,11 @@ export interface SimulatedMember {
   readonly nodes: number;
   readonly parts: HostParts;
   readonly cluster: Cluster;
+  /**
+   * As the fault `leave`, but by a call of the program's, which settles as the node's own does.
+   * Does nothing while a disk is lost.
+   */
+  leave(depart: () => Promise<void>): void;
 }
 
 /** See the file's header. */

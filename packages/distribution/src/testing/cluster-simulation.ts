@@ -276,14 +276,14 @@ class ClusterSimulation {
   }
 
   /** Not while a disk is lost: whoever goes then may be the last to know what was on it. */
-  #leave(machine: Machine): void {
+  #leave(machine: Machine, depart?: () => Promise<void>): void {
     const { cluster, starts } = machine;
     if (cluster === undefined || this.#machines.some(({ hasLostDisk }) => hasLostDisk)) return;
     const restart = async (): Promise<void> => {
       if (machine.starts === starts) await this.#crash(machine);
     };
     machine.leaves += 1;
-    cluster.leave().then(restart, (error: unknown) => {
+    (depart?.() ?? cluster.leave()).then(restart, (error: unknown) => {
       machine.leaves -= 1;
       this.#expect(machine, error);
     });
@@ -335,7 +335,8 @@ class ClusterSimulation {
     this.#assign(cluster.number, `${id} start ${starts}`);
     cluster.onChange((event) => this.#hear(machine, event));
     void cluster.ended.then((reason) => reason && this.#restart(machine, reason));
-    const member = { id, start: starts, nodes: this.#machines.length, parts, cluster };
+    const leave = (depart: () => Promise<void>): void => this.#leave(machine, depart);
+    const member = { id, start: starts, nodes: this.#machines.length, parts, cluster, leave };
     await Promise.all(this.#programs.map((program) => program.run(member)));
   }
 

@@ -3,41 +3,27 @@
  * and what their actors do: they send to each other, introduce third ones, start actors on other
  * nodes, ask, end, and share one singleton.
  */
-import type { Random, Timers } from '@ganglion/runtime/contract';
+import type { Random } from '@ganglion/runtime/contract';
 import type {
   ClusterProgram, SimulatedMember, SimulationScene,
 } from '@ganglion/distribution/testing';
-import type { ClusterSeat } from '../../contract/cluster.js';
 import type { ActorRef } from '../../contract/ref.js';
 import { ActorsError } from '../../errors.js';
-import { seatIn } from '../../remote/seat.js';
 import { AskLedger } from './ask-ledger.js';
 import { Holder } from './holder.js';
+import { anyOf, ASK_MS_MAX, memberSystem, STALL_MS_MAX } from './member-system.js';
+import type { Breakage } from './member-system.js';
 import { PairLedger } from './pair-ledger.js';
 import { SingletonTurns } from './singleton-turns.js';
 import { Talker } from './talker.js';
 import { addWitness, removeWitness } from './witness.js';
-import { wokenSystem } from './woken-system.js';
 import type { WokenSystem } from './woken-system.js';
 
-/** Breaks what systems stand on, for tests that see the checks fail. */
-export interface Breakage {
-  readonly seat?: (seat: ClusterSeat) => ClusterSeat;
-  readonly timers?: (timers: Timers) => Timers;
-}
-
-const ROOT = new URL('.', import.meta.url).href;
 const TALKERS = ['t0', 't1', 't2'] as const;
-const SIZES = {
-  workers: 2, maxActors: 500, slots: 2_048, heapMiB: 4, relations: 512, timers: 64, names: 16,
-};
 /** Between two things that a system's main thread does, at most. */
 const PAUSE_MS_MAX = 1_000;
 const PROBE_MS = 500;
 const TIMES_MAX = 30;
-const STALL_MS_MAX = 15_000;
-/** An ask's five seconds on the slowest clock, and the way to its end. */
-const ASK_MS_MAX = 5_500;
 
 interface Process {
   readonly id: string;
@@ -114,16 +100,9 @@ export class ActorProgram implements ClusterProgram {
     return { pairs: this.#pairs.count, asks: this.#asks.count, holders: this.#turns.holders };
   }
 
-  async #begin({ id, start, parts, cluster }: SimulatedMember): Promise<Process> {
-    const { seat: breakSeat, timers: breakTimers } = this.#breakage;
-    const random = parts.random.fork('actors');
-    const own = { ...parts, random, timers: breakTimers?.(parts.timers) ?? parts.timers };
-    const seat = await seatIn(cluster, {
-      ...own, timers: parts.timers, data: undefined, emit: () => undefined,
-    });
-    const place = { seat: breakSeat?.(seat) ?? seat, root: ROOT };
-    const behaviours = [Talker, Holder];
-    const woken = wokenSystem(own, { ...SIZES, behaviours, place, seed: random.u32() });
+  async #begin(member: SimulatedMember): Promise<Process> {
+    const { id, start } = member;
+    const { woken, random } = await memberSystem(member, [Talker, Holder], this.#breakage);
     const name = `${id}.${start}`;
     const { singleton } = woken.system;
     const process: Process = {
@@ -233,8 +212,4 @@ export class ActorProgram implements ClusterProgram {
   #anyNode(random: Random): string {
     return anyOf([...this.#processes.keys()], random);
   }
-}
-
-function anyOf<T>(from: readonly T[], random: Random): T {
-  return from[random.below(from.length)] as T; // there are some
 }

@@ -28,7 +28,7 @@ interface Pair {
   isOver: boolean;
 }
 
-type Fate = 'handled' | DeadLetterCause;
+export type Fate = 'handled' | DeadLetterCause;
 
 export interface PairLedgerParts {
   note(event: string): void;
@@ -39,7 +39,7 @@ export interface PairLedgerParts {
 const MAY_BE_HANDLED: ReadonlySet<string> = new Set(['inHand', 'workerLost', 'unknown']);
 
 /** PAIRS-2, for a message that has had a fate. */
-function mayFollow(before: Fate | 'accounted for', fate: Fate): boolean {
+export function mayFollow(before: Fate | 'accounted for', fate: Fate): boolean {
   switch (before) {
     case 'accounted for': return fate === 'handled' || MAY_BE_HANDLED.has(fate);
     case 'handled': return MAY_BE_HANDLED.has(fate);

@@ -1,0 +1,62 @@
+/** Sends numbered messages through the references that it is given (MAIL-1, -2). */
+import { actor } from '../../../behaviour.js';
+import type { BufferAllocator } from '../../../contract/buffers.js';
+import type { ActorRef } from '../../../contract/ref.js';
+import { ActorsError } from '../../../errors.js';
+import { value } from '../../../kinds.js';
+import type { Numbered } from './mail-ledger.js';
+import type { Resident } from './resident.js';
+import { watchOf } from './watch.js';
+
+interface Errand {
+  readonly place: string;
+  /** Follows the place. */
+  readonly to: ActorRef<typeof Resident>;
+  /** The process whose reference that is: order is promised for each reference. */
+  readonly of: string;
+  readonly times: number;
+  /** Goes with some of the messages. */
+  readonly other: ActorRef;
+}
+
+/** Of so many messages one has a buffer and one a reference. */
+const KINDS = 8;
+/** The least, and one that is an attachment between nodes. */
+export const BUFFER_BYTES = [3_000, 20_000] as const;
+
+export const Courier = actor(import.meta.url, 'Courier', {
+  init: () => ({ lines: new Map<string, number>() }),
+  messages: { send: value<Errand>() },
+  receive: {
+    send: (self, { value: errand }): void => {
+      const { mail, process } = watchOf(self);
+      const { place, of, times } = errand;
+      const text = `${process} to ${place} of ${of}`;
+      const line = self.state.lines.get(text) ?? mail.open(process, place, text);
+      self.state.lines.set(text, line);
+      try {
+        for (let n = 0; n < times; n += 1) mail.send(line, (next) => tell(self, errand, next));
+      } catch (error) {
+        // Its mailbox is full, or the heap: this message was not taken.
+        if (!(error instanceof ActorsError)) throw error;
+      }
+    },
+  },
+  // All that a courier tells is numbered.
+  returned: (self, { payload, cause }) => watchOf(self).mail.returned(payload as Numbered, cause),
+});
+
+function tell(self: BufferAllocator, { to, other }: Errand, next: Numbered): void {
+  const { number } = next;
+  if (number % KINDS === 1) to.tell.show({ ...next, other });
+  else if (number % KINDS !== 2) to.tell.take(next);
+  else {
+    const bytes = self.allocate(BUFFER_BYTES[number % (2 * KINDS) < KINDS ? 0 : 1]);
+    try {
+      bytes.write((all) => all.fill(number % 256));
+      to.tell.carry({ ...next, bytes });
+    } finally {
+      bytes.free();
+    }
+  }
+}

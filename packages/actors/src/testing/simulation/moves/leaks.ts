@@ -1,0 +1,29 @@
+/**
+ * What a system holds when all has healed and is quiet.
+ *
+ * LEAKS-1: no message slot, no buffer, and no more actors and stand-ins of a behaviour than the
+ *   program has use for, however long it has run.
+ */
+import { systemStats, unsupervisedActors } from '../../../inspect.js';
+import type { SteppedSystem } from '../../stepped.js';
+import { BUFFER_BYTES } from './courier.js';
+
+/** What it holds beyond that, or undefined. @param actorsMax by behaviour; of others none */
+export function leakOf(
+  { main, memory }: SteppedSystem,
+  actorsMax: Readonly<Record<string, number>>,
+): string | undefined {
+  const { used } = systemStats(main).slots;
+  if (used > 0) return `${used} slots`;
+  let buffers = 0;
+  memory.blocks.eachLive(undefined, (block) => {
+    if (memory.blocks.sizeBytes(block) >= BUFFER_BYTES[0]) buffers += 1;
+  });
+  if (buffers > 0) return `${buffers} buffers`;
+  const actors = unsupervisedActors(main).map(({ behaviour }) => behaviour);
+  for (const behaviour of new Set(actors)) {
+    const { length } = actors.filter((other) => other === behaviour);
+    if (length > (actorsMax[behaviour] ?? 0)) return `${length} actors of ${behaviour}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,162 @@
+/**
+ * Actor systems on the machines of a simulated cluster, with all that moves between nodes: sharded
+ * actors, a tree, a name; and links, buffers and references to actors that have ended (mover.ts).
+ * Systems leave, too. When all has healed one more does, amid traffic, where nothing may be lost.
+ *
+ * MOVES-1: after each healing every node reaches the same actor in each place; at a key or a path
+ *   the last that began there.
+ */
+import { DistributionError } from '@ganglion/distribution';
+import type {
+  ClusterProgram, SimulatedMember, SimulationScene,
+} from '@ganglion/distribution/testing';
+import { textOf } from '../../../errors.js';
+import { AskLedger } from '../ask-ledger.js';
+import { anyOf, ASK_MS_MAX, memberSystem, STALL_MS_MAX } from '../member-system.js';
+import type { Breakage } from '../member-system.js';
+import { BondLedger } from './bond-ledger.js';
+import { Courier } from './courier.js';
+import { MailLedger } from './mail-ledger.js';
+import { Mover, PLACES } from './mover.js';
+import { Partner } from './partner.js';
+import { NAME, PlaceTurns } from './place-turns.js';
+import { Resident } from './resident.js';
+import { addWatch } from './watch.js';
+import type { Ledgers } from './watch.js';
+
+/** Between two things that a main thread does, at most: amid faults, and around a sound leave. */
+const PAUSE_MS_MAX = Object.freeze({ faulty: 1_000, sound: 40 });
+/** Each of four threads takes whole MiB, and buffers wait while nodes are silent. */
+const HEAP_MIB = 16;
+const SOUND_MS = 1_000;
+/** Among so many things that it does there is one leave, and one stall of its workers. */
+const RARE = 150;
+
+interface Process {
+  readonly name: string;
+  readonly mover: Mover;
+  readonly leave: () => void;
+  hasLeft: boolean;
+  /** When its last survey began, and who answered. */
+  surveyMs: number;
+  lives: readonly (number | undefined)[];
+}
+
+/** See the file's header. */
+export class MovesProgram implements ClusterProgram {
+  readonly #scene: SimulationScene;
+  readonly #breakage: Breakage;
+  readonly #ledgers: Ledgers;
+  readonly #asks: AskLedger;
+  readonly #processes = new Map<string, Process>();
+  #nodes = 0;
+  #leaves = 0;
+  /** When the traffic around this healing's leave ends; undefined before it has begun. */
+  #soundUntilMs: number | undefined;
+
+  constructor(scene: SimulationScene, breakage: Breakage) {
+    const { violate } = scene;
+    this.#scene = scene;
+    this.#breakage = breakage;
+    this.#asks = new AskLedger(scene, ASK_MS_MAX);
+    this.#ledgers = {
+      bonds: new BondLedger(scene), mail: new MailLedger(scene), turns: new PlaceTurns(violate),
+      violate,
+    };
+  }
+
+  async run(member: SimulatedMember): Promise<void> {
+    const { id, start, parts } = member;
+    const { clock, note, violate } = this.#scene;
+    const name = `${id}.${start}`;
+    addWatch(parts.clock, { ...this.#ledgers, process: name });
+    const behaviours = [Courier, Partner, Resident];
+    const { woken, random } = await memberSystem(member, behaviours, this.#breakage, HEAP_MIB);
+    const nodes = (): readonly string[] => [...this.#processes.keys()];
+    const mover = new Mover({ name, woken, random, asks: this.#asks, nodes, note, violate });
+    const leave = (): void => member.leave(() => this.#leave(process, woken.system.leave));
+    const process: Process = { name, mover, leave, hasLeft: false, surveyMs: 0, lives: [] };
+    this.#nodes = member.nodes;
+    this.#processes.set(id, process);
+    const isBusy = (): boolean => clock.monotonicMs() < (this.#soundUntilMs ?? 0);
+    for (;;) {
+      await parts.timers.sleep(random.below(PAUSE_MS_MAX[isBusy() ? 'sound' : 'faulty']));
+      if (isBusy()) void mover.act();
+      else if (this.#scene.isHealed) await this.#survey(process);
+      else {
+        const chosen = random.below(RARE);
+        if (chosen === 0) leave();
+        else if (chosen === 1) woken.stall(random.below(STALL_MS_MAX));
+        else void mover.act();
+      }
+    }
+  }
+
+  crashed(id: string): void {
+    const process = this.#processes.get(id);
+    if (process === undefined) return;
+    const { name, hasLeft } = process;
+    this.#processes.delete(id);
+    this.#ledgers.mail.ended(name, hasLeft && this.#soundUntilMs !== undefined);
+    this.#ledgers.bonds.ended(name);
+    this.#asks.ended(name);
+  }
+
+  missing(sinceMs: number): string | undefined {
+    const { size } = this.#processes;
+    if (size < this.#nodes) return `actors run on ${size} nodes`;
+    const { mail, bonds } = this.#ledgers;
+    const quietMs = this.#soundUntilMs ?? sinceMs;
+    const missing = this.#asks.missing(quietMs) ?? this.#disagreement(quietMs) ??
+      mail.missing() ?? bonds.missing() ?? this.#leak();
+    if (missing !== undefined || this.#soundUntilMs !== undefined) return missing;
+    const { clock, timers, random } = this.#scene;
+    // Each main thread is in one of the longer pauses.
+    const startMs = PAUSE_MS_MAX.faulty;
+    this.#soundUntilMs = clock.monotonicMs() + startMs + SOUND_MS;
+    timers.after(startMs, anyOf([...this.#processes.values()], random).leave);
+    return 'no node has left the sound cluster';
+  }
+
+  checkWindow(): void {
+    this.#soundUntilMs = undefined;
+  }
+
+  finish(): Readonly<Record<string, number>> {
+    const { mail, bonds, turns: { moves } } = this.#ledgers;
+    return { ...mail.counts, moves, bonds: bonds.count, leaves: this.#leaves };
+  }
+
+  async #leave(process: Process, leave: () => Promise<void>): Promise<void> {
+    await leave().catch((error: unknown) => {
+      throw new DistributionError('DISTRIBUTION_NO_QUORUM', textOf(error));
+    });
+    process.hasLeft = true;
+    this.#leaves += 1;
+  }
+
+  async #survey(process: Process): Promise<void> {
+    const surveyMs = this.#scene.clock.monotonicMs();
+    process.lives = await process.mover.survey(this.#soundUntilMs !== undefined);
+    process.surveyMs = surveyMs;
+  }
+
+  /** See MOVES-1. */
+  #disagreement(sinceMs: number): string | undefined {
+    const [first] = this.#processes.values();
+    for (const { name, surveyMs, lives } of this.#processes.values()) {
+      const missed = PLACES.find((place, n) => surveyMs < sinceMs || lives[n] === undefined ||
+        lives[n] !== (place === NAME ? first?.lives[n] : this.#ledgers.turns.latest(place)));
+      if (missed !== undefined) return `${name} does not reach the one actor of ${missed}`;
+    }
+    return undefined;
+  }
+
+  #leak(): string | undefined {
+    for (const { name, mover } of this.#processes.values()) {
+      const leak = mover.leak();
+      if (leak !== undefined) return `${name} keeps ${leak}`;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,55 @@
+/** The actor of a key, of a path in the tree, or of the name: it tells a watch of each turn. */
+import { Buffer } from 'node:buffer';
+import { actor } from '../../../behaviour.js';
+import type { Self } from '../../../contract/behaviour.js';
+import { buffer, ref, reply, u32 } from '../../../kinds.js';
+import type { Numbered } from './mail-ledger.js';
+import type { Life } from './place-turns.js';
+import { watchOf } from './watch.js';
+
+const numbered = { line: u32, number: u32 };
+
+export const Resident = actor(import.meta.url, 'Resident', {
+  init: (self, place: string): Life => {
+    const { turns, process } = watchOf(self);
+    return turns.begin(place, process, self.epoch);
+  },
+  messages: {
+    take: numbered,
+    /** Every byte is the lowest of the number. */
+    carry: { ...numbered, bytes: buffer },
+    /** The other may have ended, and its node too. */
+    show: { ...numbered, other: ref() },
+    who: reply(u32),
+    quit: {},
+    fail: {},
+  },
+  receive: {
+    take: (self, message) => take(self, message),
+    carry: (self, message) => {
+      const { line, number, bytes } = message;
+      const isWhole = bytes.read((all) => Buffer.alloc(all.length, number % 256).equals(all));
+      if (!isWhole) watchOf(self).violate(`line ${line}: the bytes of ${number} have changed`);
+      take(self, message);
+    },
+    show: (self, message) => {
+      const { line, number, other } = message;
+      if (!other) watchOf(self).violate(`line ${line}: ${number} has lost its reference`);
+      take(self, message);
+    },
+    who: (self, message) => {
+      watchOf(self).turns.turn(self.state);
+      message.reply(self.state.number);
+    },
+    quit: (self) => self.stop(),
+    fail: () => {
+      throw new Error('failed on request');
+    },
+  },
+});
+
+function take(self: Pick<Self<Life, never>, 'clock' | 'state'>, { line, number }: Numbered): void {
+  const { turns, mail } = watchOf(self);
+  turns.turn(self.state);
+  mail.handled({ line, number }, self.state);
+}

@@ -78,30 +78,29 @@ export class Mover {
     await this.#succeeds(() => this.#choose());
   }
 
-  /**
-   * Asks who is in each place.
-   * @param isSound nothing has failed since all could be reached
-   * @returns the numbers of their starts, as of PLACES; undefined for who did not answer
-   */
-  async survey(isSound: boolean): Promise<readonly (number | undefined)[]> {
-    const { name, asks, woken: { system }, violate } = this.#parts;
+  /** Asks who is in each of PLACES: the numbers of their starts, undefined without an answer. */
+  async survey(): Promise<readonly (number | undefined)[]> {
+    const { name, asks } = this.#parts;
     await this.#succeeds(() => this.#register());
-    const lives = await Promise.all([...this.#places].map(([place, resident]) =>
+    return Promise.all([...this.#places].map(([place, resident]) =>
       asks.follow(name, place, () => resident.ask.who())));
-    if (!isSound || lives.includes(undefined)) return lives;
+  }
+
+  /** Tries for the name, which another actor has and keeps (MOVER-1). */
+  async rival(): Promise<void> {
+    const { name, woken: { system }, violate } = this.#parts;
     const rival = system.spawn(0, Resident, NAME);
     if (await this.#succeeds(() => system.registerInCluster(NAME, rival)))
       violate(`one actor a name: ${name} has got it while another had it`);
     rival.tell.quit();
-    return lives;
   }
 
   /** See LEAKS-1. */
   leak(): string | undefined {
     const { woken, nodes } = this.#parts;
     // A courier has a stand-in as a sender, and one where it was looked for.
-    const actorsMax = { Courier: 1 + 2 * nodes().length, Resident: PLACES.length + KEYS.length + 1 };
-    return leakOf(woken.system, actorsMax);
+    const couriers = 1 + 2 * nodes().length;
+    return leakOf(woken.system, { Courier: couriers, Resident: PLACES.length + KEYS.length + 1 });
   }
 
   async #choose(): Promise<void> {

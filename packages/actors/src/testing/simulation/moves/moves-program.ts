@@ -53,6 +53,7 @@ export class MovesProgram implements ClusterProgram {
   #leaves = 0;
   /** When the traffic around this healing's leave ends; undefined before it has begun. */
   #soundUntilMs: number | undefined;
+  #rival: 'toCome' | 'trying' | 'over' = 'toCome';
 
   constructor(scene: SimulationScene, breakage: Breakage) {
     const { violate } = scene;
@@ -109,22 +110,40 @@ export class MovesProgram implements ClusterProgram {
     const quietMs = this.#soundUntilMs ?? sinceMs;
     const missing = this.#asks.missing(quietMs) ?? this.#disagreement(quietMs) ??
       mail.missing() ?? bonds.missing() ?? this.#leak();
-    if (missing !== undefined || this.#soundUntilMs !== undefined) return missing;
-    const { clock, timers, random } = this.#scene;
-    // Each main thread is in one of the longer pauses.
-    const startMs = PAUSE_MS_MAX.faulty;
-    this.#soundUntilMs = clock.monotonicMs() + startMs + SOUND_MS;
-    timers.after(startMs, anyOf([...this.#processes.values()], random).leave);
-    return 'no node has left the sound cluster';
+    return missing ?? this.#leaveSound() ?? this.#contest();
   }
 
   checkWindow(): void {
     this.#soundUntilMs = undefined;
+    this.#rival = 'toCome';
   }
 
   finish(): Readonly<Record<string, number>> {
     const { mail, bonds, turns: { moves } } = this.#ledgers;
     return { ...mail.counts, moves, bonds: bonds.count, leaves: this.#leaves };
+  }
+
+  /** Once in each healing. What is still to come of it, or undefined. */
+  #leaveSound(): string | undefined {
+    if (this.#soundUntilMs !== undefined) return undefined;
+    const { clock, timers } = this.#scene;
+    // Each main thread is in one of the longer pauses.
+    const startMs = PAUSE_MS_MAX.faulty;
+    this.#soundUntilMs = clock.monotonicMs() + startMs + SOUND_MS;
+    timers.after(startMs, this.#any().leave);
+    return 'no node has left the sound cluster';
+  }
+
+  /** The same of a rival for the name. */
+  #contest(): string | undefined {
+    if (this.#rival === 'over') return undefined;
+    if (this.#rival === 'toCome') void this.#any().mover.rival().then(() => (this.#rival = 'over'));
+    this.#rival = 'trying';
+    return 'a rival for the name has no answer';
+  }
+
+  #any(): Process {
+    return anyOf([...this.#processes.values()], this.#scene.random);
   }
 
   async #leave(process: Process, leave: () => Promise<void>): Promise<void> {
@@ -137,7 +156,7 @@ export class MovesProgram implements ClusterProgram {
 
   async #survey(process: Process): Promise<void> {
     const surveyMs = this.#scene.clock.monotonicMs();
-    process.lives = await process.mover.survey(this.#soundUntilMs !== undefined);
+    process.lives = await process.mover.survey();
     process.surveyMs = surveyMs;
   }
 

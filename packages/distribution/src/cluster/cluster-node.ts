@@ -216,6 +216,8 @@ export class ClusterNode implements Cluster {
   }
 
   async stop(): Promise<void> {
+    const withdrawn = this.#farewell.withdraw();
+    if (withdrawn !== undefined) await withdrawn;
     await this.#stop(undefined);
   }
 

@@ -6,6 +6,7 @@
  *   takes to tell each other of that.
  * FAREWELL-2: it waits for no lease any more, and takes none that is on its way to it. The next in
  *   line would else wait for that lease's end.
+ * FAREWELL-3: so it is with a node that stops without leaving, if that is decided in WITHDRAW_MS.
  */
 import type { Timer } from '@ganglion/runtime/contract';
 import type { ClusterNodeParts } from './node-parts.js';
@@ -13,6 +14,8 @@ import type { Registry } from './registry.js';
 
 /** Several questions of an observer for the log. */
 const LAST_MS = 1_000;
+/** Many round trips and writes of a log; without a majority each stop takes so long. */
+const WITHDRAW_MS = 500;
 
 /** See the file's header. */
 export class Farewell {
@@ -34,9 +37,22 @@ export class Farewell {
   async wait(): Promise<void> {
     const { clock, timers, quorumMs } = this.#parts.options;
     if (this.#isAllOver(clock.monotonicMs())) return;
-    this.#parts.withdraw();
+    void this.#parts.withdraw();
     await new Promise<void>((resolve) => {
       this.#wait = { limit: timers.after(quorumMs, resolve), resolve };
+    });
+  }
+
+  /** See FAREWELL-3. Undefined if it waits for no lease. */
+  withdraw(): Promise<void> | undefined {
+    const { withdraw, options: { timers } } = this.#parts;
+    const decided = withdraw();
+    return decided && new Promise((resolve) => {
+      const limit = timers.after(WITHDRAW_MS, resolve);
+      void decided.then(() => {
+        limit.cancel();
+        resolve();
+      });
     });
   }
 

@@ -65,6 +65,28 @@ it.each([0, 1])('FAREWELL-2: a lease passes over node %i, which waited and has l
   await machines.pass(wanted, 1_000);
 });
 
+it.each([0, 1])('FAREWELL-3: a lease passes over node %i, which waited and stops', async (n) => {
+  const { machines, nodes } = await started(['a', 'b', 'c', 'd']);
+  const [stopper, holder, next] = [nodes[n], nodes[2], nodes[3]];
+  const held = await machines.pass(holder.consensus.lease('desk'));
+  const waited = stopper.consensus.lease('desk').catch((error: unknown) => error);
+  await machines.time.run(100);
+  const wanted = next.consensus.lease('desk');
+  await machines.pass(stopper.stop());
+  expect(await waited).toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
+  await machines.pass(held.release());
+  await machines.pass(wanted, 1_000);
+});
+
+it('FAREWELL-3: who waits for a lease stops within a second without a majority', async () => {
+  const { machines, nodes: [a, b, c] } = await started(['a', 'b', 'c']);
+  await machines.pass(a.consensus.lease('desk'));
+  const waited = b.consensus.lease('desk').catch((error: unknown) => error);
+  await machines.pass(Promise.all([a.stop(), c.stop()]));
+  await machines.pass(b.stop(), 1_000);
+  expect(await waited).toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
+});
+
 it('FAREWELL-2: a lease that falls to a node as it leaves goes on to the next', async () => {
   for (let ms = 0; ms < 120; ms += 8) {
     const { machines, nodes: [, leaver, holder, next] } = await started(['a', 'b', 'c', 'd']);

@@ -21,8 +21,8 @@ export interface ClusterNodeParts {
   readonly seedList: SeedList;
   readonly send: (address: string, message: ClusterMessage) => void;
   readonly sendAll: (addresses: readonly string[], message: ClusterMessage) => void;
-  /** Gives up its places among those who wait for leases. */
-  readonly withdraw: () => void;
+  /** Gives up its places among those who wait for leases; resolves when that is decided. */
+  readonly withdraw: () => Promise<unknown> | undefined;
   /** Ends what this node was made with. */
   readonly close: () => Promise<void>;
 }

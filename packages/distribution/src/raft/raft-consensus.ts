@@ -141,12 +141,12 @@ export class RaftConsensus implements Consensus {
     return this.#held.lease(name, epoch, () => this.#submit({ kind: 'release', name, epoch }));
   }
 
-  /** Before a stop: calls of `lease` are rejected, and passed over if the group hears of it. */
-  withdraw(): void {
-    this.#withdrawn = new DistributionError('DISTRIBUTION_STOPPED', 'this node has left');
-    if (!this.#submissions.hasClaims) return;
+  /** Before a stop: rejects calls of `lease`. If some waited, resolves when the group knows. */
+  withdraw(): Promise<unknown> | undefined {
+    this.#withdrawn = new DistributionError('DISTRIBUTION_STOPPED', 'this node leaves or stops');
+    if (!this.#submissions.hasClaims) return undefined;
     this.#submissions.endClaims(this.#withdrawn);
-    this.#submit({ kind: 'withdraw', kept: this.#held.epochs }).catch(() => undefined);
+    return this.#submit({ kind: 'withdraw', kept: this.#held.epochs }).catch(() => undefined);
   }
 
   members(): readonly string[] {

@@ -3,7 +3,7 @@
  * @module-tag long
  */
 import { expect, test } from 'vitest';
-import type { ClusterSeat } from '../../contract/cluster.js';
+import { deliveringTwice, seatLike } from '../../fixtures/broken-seats.js';
 import { simulateActors } from './simulate-actors.js';
 import type { ActorSimulationOptions } from './simulate-actors.js';
 
@@ -11,24 +11,6 @@ const SEEDS = 3;
 
 /** Does not give a lease back. */
 const keep = async (): Promise<void> => undefined;
-
-/** A seat like another, but for some of its methods. */
-function seatLike(seat: ClusterSeat, changes: Partial<ClusterSeat>): ClusterSeat {
-  const { id, number, root } = seat;
-  return {
-    id, number, root,
-    take: (handler) => seat.take(handler),
-    neighbours: () => seat.neighbours(),
-    reports: () => seat.reports(),
-    send: (...frame) => seat.send(...frame),
-    bufferedBytes: (to) => seat.bufferedBytes(to),
-    refuse: (from) => seat.refuse(from),
-    lease: (name) => seat.lease(name),
-    leave: () => seat.leave(),
-    close: () => seat.close(),
-    ...changes,
-  };
-}
 
 test(`CLUSTER-C9: ${SEEDS} clusters with actors keep their promises`, async () => {
   for (let seed = 1; seed <= SEEDS; seed += 1) {
@@ -56,20 +38,7 @@ interface Fault extends Pick<ActorSimulationOptions, 'faults' | 'victims' | 'bre
 const FAULTS: readonly Fault[] = [
   {
     what: 'PAIRS-1: a link that delivers twice',
-    breakage: {
-      seat: (seat) => seatLike(seat, {
-        take: (handler) => seat.take({
-          changed: (neighbour) => handler.changed(neighbour),
-          ended: (reason) => handler.ended(reason),
-          returned: (...frame) => handler.returned(...frame),
-          attachments: handler.attachments,
-          receive: (...frame) => {
-            handler.receive(...frame);
-            handler.receive(...frame);
-          },
-        }),
-      }),
-    },
+    breakage: { seat: deliveringTwice },
     sentence: /^n\d\.\d+ t\d to .*: \d+ came after \d+$/,
   },
   {

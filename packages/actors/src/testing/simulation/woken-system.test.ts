@@ -35,7 +35,7 @@ test('WOKEN-1: what is posted to the control thread wakes it', async () => {
   expect(await plants()).toBe(true);
 });
 
-test('WOKEN-1: while the workers stall the other threads are woken, and they after it', async () => {
+test('WOKEN-1: while the workers stall the others are woken, and they after it', async () => {
   const { system, time, stall, isBusy, plants } = start();
   stall(1_000);
   system.spawn(0, Counter).tell.increment({ by: 1 });

@@ -38,7 +38,7 @@ export class SteppedControl {
   readonly #onPost: () => void;
   readonly #toControl: ToControl[] = [];
   readonly #toMain: FromControl[] = [];
-  #onLeft: ((refusal: string | undefined) => void) | undefined;
+  readonly #onLeft: ((refusal: string | undefined) => void)[] = [];
 
   constructor({ main, thread, takeWorker, onEvent, onPost, place }: SteppedControlParts) {
     const { memory, askTimeoutMs } = thread;
@@ -96,11 +96,11 @@ export class SteppedControl {
   /** As of a system with threads, which then stops. @throws ActorsError ACTORS_UNREACHABLE */
   leave(): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#onLeft = (refusal) => {
+      const calls = this.#onLeft.push((refusal) => {
         if (refusal === undefined) resolve();
         else reject(new ActorsError('ACTORS_UNREACHABLE', refusal));
-      };
-      this.post({ kind: 'leave' });
+      });
+      if (calls === 1) this.post({ kind: 'leave' });
     });
   }
 
@@ -123,7 +123,7 @@ export class SteppedControl {
     const message = this.#toMain.shift();
     if (message?.kind === 'news') this.trees.apply(message.news);
     if (message?.kind === 'event') this.#onEvent(message.event);
-    if (message?.kind === 'left') this.#onLeft?.(message.refusal);
+    if (message?.kind === 'left') for (const end of this.#onLeft.splice(0)) end(message.refusal);
   }
 }
 

@@ -26,7 +26,7 @@ export async function memberSystem(
   { parts, cluster }: SimulatedMember,
   behaviours: readonly AnyBehaviour[],
   { seat: breakSeat, timers: breakTimers }: Breakage,
-  heapMiB = SIZES.heapMiB,
+  sizes: Partial<typeof SIZES> = {},
 ): Promise<{ readonly woken: WokenSystem; readonly random: Random }> {
   const random = parts.random.fork('actors');
   const own = { ...parts, random, timers: breakTimers?.(parts.timers) ?? parts.timers };
@@ -34,7 +34,7 @@ export async function memberSystem(
     ...own, timers: parts.timers, data: undefined, emit: () => undefined,
   });
   const place = { seat: breakSeat?.(seat) ?? seat, root: ROOT };
-  const woken = wokenSystem(own, { ...SIZES, heapMiB, behaviours, place, seed: random.u32() });
+  const woken = wokenSystem(own, { ...SIZES, ...sizes, behaviours, place, seed: random.u32() });
   return { woken, random };
 }
 

@@ -26,8 +26,8 @@ import type { Ledgers } from './watch.js';
 
 /** Between two things that a main thread does, at most: amid faults, and around a sound leave. */
 const PAUSE_MS_MAX = Object.freeze({ faulty: 1_000, sound: 40 });
-/** Each of four threads takes whole MiB, and buffers wait while nodes are silent. */
-const HEAP_MIB = 16;
+/** Buffers wait while nodes are silent, and a partner that gets no timer or link ends untold. */
+const SIZES = { heapMiB: 16, timers: 512, relations: 4_096 };
 const SOUND_MS = 1_000;
 /** Among so many things that it does there is one leave, and one stall of its workers. */
 const RARE = 150;
@@ -72,7 +72,7 @@ export class MovesProgram implements ClusterProgram {
     const name = `${id}.${start}`;
     addWatch(parts.clock, { ...this.#ledgers, process: name });
     const behaviours = [Courier, Partner, Resident];
-    const { woken, random } = await memberSystem(member, behaviours, this.#breakage, HEAP_MIB);
+    const { woken, random } = await memberSystem(member, behaviours, this.#breakage, SIZES);
     const nodes = (): readonly string[] => [...this.#processes.keys()];
     const mover = new Mover({ name, woken, random, asks: this.#asks, nodes, note, violate });
     const leave = (): void => member.leave(() => this.#leave(process, woken.system.leave));

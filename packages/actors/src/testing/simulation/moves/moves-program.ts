@@ -26,8 +26,11 @@ import type { Ledgers } from './watch.js';
 
 /** Between two things that a main thread does, at most: amid faults, and around a sound leave. */
 const PAUSE_MS_MAX = Object.freeze({ faulty: 1_000, sound: 40 });
-/** Buffers wait while nodes are silent, and a partner that gets no timer or link ends untold. */
-const SIZES = { heapMiB: 16, timers: 512, relations: 4_096 };
+/**
+ * Mail waits while a node is silent and comes back all at once, but not without a slot (LETTER-3).
+ * A partner that gets no timer or link ends untold.
+ */
+const SIZES = { slots: 16_384, heapMiB: 16, timers: 512, relations: 4_096 };
 const SOUND_MS = 1_000;
 /** Among so many things that it does there is one leave, and one stall of its workers. */
 const RARE = 150;

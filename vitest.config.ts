@@ -51,7 +51,12 @@ const ISOLATED = [
 export default defineConfig({
   test: {
     globalSetup: 'tools/test/built-code.mjs',
-    tags: [{ name: 'long', description: 'Left out of `npm test`; `npm run verify` runs them.' }],
+    tags: [{
+      name: 'long',
+      description: 'Left out of `npm test`; `npm run verify` runs them.',
+      // For what hangs: they run beside compilers, and some take half a minute alone.
+      timeout: 180_000,
+    }],
     projects: [
       project({
         name: 'unit',

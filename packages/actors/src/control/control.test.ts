@@ -74,7 +74,7 @@ test('a kill that was answered does not cut short the stop of a later incarnatio
   const parts = { memory, clock, timers, random, askTimeoutMs, index: CONTROL_THREAD };
   const control = new SteppedControl({
     main, thread: new ActorThread(parts), takeWorker: () => 0, onEvent: () => undefined,
-    place: undefined,
+    onPost: () => undefined, place: undefined,
   });
   const pass = async (ms: number): Promise<void> => {
     await time.run(ms);

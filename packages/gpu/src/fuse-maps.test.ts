@@ -92,6 +92,15 @@ test('KERNELS-K1: a value that two maps read which become one is computed in tha
   })).toEqual(['map']);
 });
 
+test('FUSE-1: a map that is given a value twice is one reader, and others still get it', () => {
+  const squarePlus = expression((p, q, r) => element.add(element.multiply(p, q), r));
+  expect(fusedKinds((tape, x) => {
+    const y = tape.relu(x);
+    tape.output(tape.map(squarePlus, [y, y, tape.relu(y)])[0] as Tensor);
+    tape.output(tape.matmul(y, tape.parameter([5, 2])));
+  })).toEqual(['map', 'map', 'matmul']);
+});
+
 test('KERNELS-K1: a smaller value is not computed again for every row', () => {
   expect(fusedKinds((tape, x) => {
     tape.output(tape.add(x, tape.relu(tape.parameter([5]))));

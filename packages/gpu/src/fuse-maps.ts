@@ -61,7 +61,9 @@ class Fusing {
       // What is left of the inputs may say less of the rows.
       if (joined === undefined || !sameShape(this.#shapeOf(joined), this.#shapeOf(op))) continue;
       kept.delete(before);
-      for (const both of op.inputs) if (before.inputs.includes(both)) this.#dropReader(both);
+      for (const read of new Set(op.inputs)) {
+        if (before.inputs.includes(read)) this.#dropReader(read);
+      }
       return this.#fuse(joined, kept);
     }
     return op;

@@ -1,10 +1,10 @@
 import type { Expression, Shape, ValueId } from './contract.js';
 import { GpuError } from './errors.js';
 import { dropout } from './dropout.js';
-import { COPY } from './named-expressions.js';
+import { expression } from './expression.js';
 import type { DropoutOp, Segment, SegmentOp } from './segment.js';
 import { segmentOperands } from './segment.js';
-import { formatShape, sameShape } from './shape.js';
+import { elementCount, formatShape, sameShape } from './shape.js';
 import type { Tape, Tensor } from './tensor.js';
 
 /**
@@ -105,10 +105,11 @@ function recordChain(
 ): void {
   const dropouts = ops.filter(({ op }) => op.kind === 'dropout').map(({ op }) => op);
   const tensor = (id: ValueId): Tensor => idIn(tensors, id);
+  const ofBatch = valuesOfBatch(ops);
   const recordOp = (op: SegmentOp): void => {
     const results = op.kind === 'dropout'
       ? [recordDropout(tape, op, tensor(op.a), dropouts.indexOf(op), draws)]
-      : record(tape, op, tensor);
+      : record(tape, op, tensor, ofBatch);
     segmentOperands(op).writes.forEach((id, index) => tensors.set(id, results[index] as Tensor));
   };
   segments.forEach(({ checkpoint = false }, index) => {
@@ -121,6 +122,16 @@ function recordChain(
       return tensor(result);
     });
   });
+}
+
+/** The input of a chain, and all that is computed of it. */
+function valuesOfBatch(ops: readonly Linked[]): ReadonlySet<ValueId> {
+  const found = new Set<ValueId>([0]);
+  for (const { op } of ops) {
+    const { reads, writes } = segmentOperands(op);
+    if (reads.some((id) => found.has(id))) for (const id of writes) found.add(id);
+  }
+  return found;
 }
 
 /** What the rest of a chain reads of the values that a segment writes. */
@@ -237,6 +248,7 @@ function record(
   tape: Tape,
   op: Exclude<SegmentOp, DropoutOp>,
   tensor: (id: ValueId) => Tensor,
+  ofBatch: ReadonlySet<ValueId>,
 ): readonly Tensor[] {
   if (op.kind === 'map') return tape.map(op.expression, op.inputs.map(tensor));
   if (op.kind === 'normalize') {
@@ -255,8 +267,9 @@ function record(
   if (op.kind === 'softmax') return [tape.softmax(tensor(op.a), { log: op.log })];
   if (op.kind === 'concat') {
     const [a, b] = [tensor(op.a), tensor(op.b)];
-    if (op.axis === 0) return [tape.concat(a, b, 0)];
-    return [tape.concat(beside(tape, a, b), beside(tape, b, a), op.axis)];
+    if (ofBatch.has(op.a) === ofBatch.has(op.b)) return [tape.concat(a, b, op.axis)];
+    if (ofBatch.has(op.a)) return [tape.concat(a, beside(tape, b, a), op.axis)];
+    return [tape.concat(beside(tape, a, b), b, op.axis)];
   }
   if (op.kind === 'view') return [tape.view(tensor(op.a), op, op.shape)];
   if (op.kind === 'viewGradient') return [tape.viewGradient(tensor(op.gradient), op, op.shape)];
@@ -268,9 +281,17 @@ function record(
   return [tape.matmul(tensor(op.a), tensor(op.b), { bias, activation, transposeB })];
 }
 
-/** `a` as it goes beside the samples of `b`: a parameter of one row is copied for each of them. */
-function beside(tape: Tape, a: Tensor, b: Tensor): Tensor {
-  const [[rows, ...inner], [samples = 1]] = [a.shape, b.shape];
-  if (rows !== 1 || samples === 1) return a;
-  return tape.map(COPY, [a], [samples, ...inner])[0] as Tensor; // one result
+const FIRST = expression((a, _other) => a);
+
+/**
+ * `a`, one row that depends on parameters alone, copied for each sample of `batch`. The map is
+ * given elements of the batch so that its result is of the batch too, and gradients are cut at
+ * shard edges (GRADIENTS-3).
+ */
+function beside(tape: Tape, a: Tensor, batch: Tensor): Tensor {
+  const [[, ...inner], [samples = 1]] = [a.shape, batch.shape];
+  const each = elementCount(batch.shape) < samples
+    ? a
+    : tape.detach(tape.part(batch, 0, [samples, ...inner.map(() => 1)]));
+  return tape.map(FIRST, [a, each], [samples, ...inner])[0] as Tensor; // one result
 }

@@ -254,6 +254,27 @@ test('NUMERICS-N8: parameters stand beside every sample, and after each other', 
   expect([...(values.get(logits) ?? [])]).toEqual([17, 11, 12, 17, 13, 14, 17, 15, 16]);
 });
 
+test.each([
+  [[0, 2, 3], [-0.5, -0.25]], [[0, 1, 1], [-0.25, 0]], [[0, 0, 0], [0, 0]],
+])('NUMERICS-N3: a parameter beside every sample has a gradient for each shard of %j', (
+  edges,
+  expected,
+) => {
+  const marked = recordSegment({
+    inputShape: [1],
+    build: (builder, x) => concat(builder, [builder.parameter('first', [1, 1]), x], 1),
+  });
+  const loss = { kind: 'softmaxCrossEntropy', scale: 0.5 } as const;
+  // Shards 1 and 2 are no subtree, so each is delivered.
+  const stage = linkStage({ segments: [marked], loss, edges, firstShard: 1 });
+  const zeros = new Array<number>(edges.at(-1) ?? 0).fill(0);
+  const values = runOnce(plain(), stage.program, new Map([
+    [stage.x, zeros], [stage.labels, zeros], [stage.parameters[0] ?? -1, [0]],
+  ]));
+  expect(stage.gradients[0]?.map(({ value, offset }) => values.get(value)?.[offset]))
+    .toEqual(expected);
+});
+
 test('NUMERICS-N4: a stage delivers the sums of its subtrees, and leaves where it must', () => {
   expect(delivery(0, 4)).toEqual([[[0, 4, 0]], [[0, 4, 0]]]);
   expect(delivery(3, 1)).toEqual([[[3, 1, 0]], [[3, 1, 0]]]);

@@ -87,7 +87,7 @@ function shardProduct(
   product(left, right, out, outOffset, { m, n, k: to - from });
 }
 
-function bitCount(x: number): number {
+export function bitCount(x: number): number {
   let bits = 0;
   for (let left = x; left > 0; left = Math.floor(left / 2)) bits += left % 2;
   return bits;

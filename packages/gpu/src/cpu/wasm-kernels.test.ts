@@ -87,6 +87,25 @@ describe('products in WebAssembly', () => {
   });
 });
 
+it('WASM-1: a map whose passes are too much code for one function is computed all the same', () => {
+  const long = expression((x) => {
+    let y = x;
+    for (let n = 0; n < 240; n += 1) y = element.sin(y);
+    let sum = element.rowSum(y);
+    for (let n = 0; n < 3; n += 1) sum = element.rowSum(element.add(y, sum));
+    return sum;
+  });
+  const tape = createTape();
+  tape.map(long, [tape.input([2, 7])]);
+  const program = tape.program();
+  const [op] = program.ops;
+  assert(op?.kind === 'map');
+  const [x, out, wanted] = [numbers(0, 14), numbers(16, 2), numbers(32, 2)];
+  createKernels().map(program, op)([x, out]);
+  plainKernels.map(program, op)([x, wanted]);
+  expect(out).toEqual(wanted);
+});
+
 describe('the cpu backend without native kernels', () => {
   it('runs WebAssembly where the processor has it', () => {
     expect(canRunWasm()).toBe(true);

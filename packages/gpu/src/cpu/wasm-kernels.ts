@@ -17,7 +17,9 @@ import { addTo, plainKernels } from './plain-kernels.js';
 import { rowOutsOf } from './plain-map.js';
 import type { Epilogue, ProductSize, Strided } from './plain-product.js';
 import { finish, NO_EPILOGUE } from './plain-product.js';
+import { bitCount } from './plain-shards.js';
 import type { AdamwVectors, SgdVectors } from './plain-update.js';
+import { rowPasses } from './row-passes.js';
 import type { Memory } from './runner.js';
 import type { Scratch } from '../binding/scratch.js';
 import { adamwChain, sgdChain } from './update-chains.js';
@@ -26,13 +28,15 @@ import { adamwChain, sgdChain } from './update-chains.js';
  * Products, maps and optimiser steps in emitted WebAssembly (KERNELS-K6).
  *
  * WASM-1: the bits are those of TypeScript, so that where a number is computed never shows. What is
- *   small, has run little or reaches into more than one arena is computed there.
+ *   small, has run little, is too much code or reaches into more than one arena is computed there.
  */
 
 /** Multiply-adds from which a product is worth packing its factors. */
 const PRODUCT_WORK_MIN = 2 ** 14;
 /** Elements that a map computes in TypeScript before it is worth compiling. */
 export const EMIT_AFTER: number = 2 ** 16;
+/** Steps of all passes of a map: each takes up to 68 locals, and a function may have 50,000. */
+const EMITTED_STEPS_MAX = 512;
 /** Maps that a backend keeps, the latest made; operations hold theirs as long as they live. */
 const EMITTED_KEPT = 256;
 const FLOAT_BYTES = 4;
@@ -99,8 +103,10 @@ export class WasmKernels implements PlainKernels {
     const { expression: chain, inputs, outs } = op;
     const plain = plainKernels.map(program, op);
     const shape = shapeOfMap(program, op);
-    if (elementCount(shape) === 0) return plain;
-    const map = this.#map(chain, loopOfMap(program, op), rowOutsOf(program, op));
+    const rowOuts = rowOutsOf(program, op);
+    const steps = rowPasses(chain, rowOuts).byNumber.reduce((sum, of) => sum + bitCount(of), 0);
+    if (elementCount(shape) === 0 || steps > EMITTED_STEPS_MAX) return plain;
+    const map = this.#map(chain, loopOfMap(program, op), rowOuts);
     const ids = [...inputs, ...outs];
     return (views) => {
       // In range: validated.

@@ -110,6 +110,8 @@ export type Op =
    * number below 2^-126 counts as 0, among factors, sums and the bias. So do the instructions of
    * AVX-512-BF16, and every backend of the same contract gives these bits, unless its numeric
    * profile names a `Tuning`: matrix units sum in their own order, and may keep small numbers.
+   * One case is open: a step whose exact sum is short of 2^-126 in size by at most 2^-150 gives
+   * 2^-126 or 0, as processors differ in whether they round a number before they find it small.
    *
    * With `packed`, of bf16 only, b is what `pack` has made of a matrix (K,N), and transposeB false.
    */

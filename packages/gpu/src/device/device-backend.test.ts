@@ -1,6 +1,6 @@
 import { createAllocator, createHostArena } from '@ganglion/memory';
 import { describe, expect, it } from 'vitest';
-import type { Backend, Program } from '../contract.js';
+import type { Backend, Op, Program } from '../contract.js';
 import type { BufferPart, DeviceFactory, LoadedKernel } from '../contract/device.js';
 import type { Kernel } from '../contract/kernel.js';
 import { element, expression } from '../expression.js';
@@ -10,6 +10,7 @@ import { createTape } from '../tape.js';
 import type { Tensor } from '../tensor.js';
 import { failingDevice } from '../testing/failing-device.js';
 import type { DeviceFailure } from '../testing/failing-device.js';
+import * as programs from '../testing/operations.js';
 import { deviceBackend } from './device-backend.js';
 
 const arena = createHostArena({ id: 25, sizeBytes: 65_536 });
@@ -159,5 +160,21 @@ it('loads what searches labels once, also where there is no memory for what it f
   }
   backend.launch(executable, bindings);
   expect(device.kernels).toBe(2);
+  backend.close();
+});
+
+it.each<Op>([
+  { kind: 'gather', table: 0, indices: 1, out: 2 },
+  { kind: 'shardScatter', gradient: 0, indices: 1, out: 2, edges: [0, 1] },
+])('$kind refuses index 0 of a table without rows', (op) => {
+  const { input, output, single, value } = programs;
+  const [given, found] = op.kind === 'gather'
+    ? [input(0, 2), output(1, 2)]
+    : [input(1, 2), output(1, 0, 2)];
+  const backend = backendOf(referenceDevice());
+  const executable = backend.compile(single(op, given, value('input', [1], 'i32'), found));
+  const bindings = [0, 1, 2].map(() => backend.allocate(8));
+  for (const slot of bindings) backend.write(slot, new Uint8Array(8));
+  expect(() => backend.launch(executable, bindings)).toThrow('label 0 of row 0 is outside [0, 0)');
   backend.close();
 });

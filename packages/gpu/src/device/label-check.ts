@@ -54,7 +54,16 @@ export class LabelCheck {
 
   /** @throws GpuError GPU_LABEL_OUT_OF_RANGE */
   run(step: LabelStep, labels: BufferPart): void {
-    const { rows, count, ignored } = step;
+    // Where no label is in range, the search would take 0 for one that is ignored.
+    const bad = step.count === 0 ? 0 : this.#search(step, labels);
+    if (bad === step.rows) return;
+    const label = new Int32Array(1);
+    this.#device.read(labels.buffer, 4 * (labels.first + bad), new Uint8Array(label.buffer));
+    throw outOfRange(step, label[0] as number, bad);
+  }
+
+  /** The first row whose label is refused, or `rows`. */
+  #search({ rows, count, ignored }: LabelStep, labels: BufferPart): number {
     const kernel = (this.#kernel ??= this.#device.load(findLabel()));
     const found = (this.#found ??= this.#device.allocate(4));
     this.#device.launch([{
@@ -67,11 +76,7 @@ export class LabelCheck {
     const row = new Uint32Array(1);
     this.#device.read(found, 0, new Uint8Array(row.buffer));
     const [rowsLeft = 0] = row;
-    if (rowsLeft === 0) return;
-    const bad = rows - rowsLeft;
-    const label = new Int32Array(1);
-    this.#device.read(labels.buffer, 4 * (labels.first + bad), new Uint8Array(label.buffer));
-    throw outOfRange(step, label[0] as number, bad);
+    return rows - rowsLeft;
   }
 }
 

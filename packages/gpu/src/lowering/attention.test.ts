@@ -11,6 +11,9 @@ import type { Elements } from '../testing/index.js';
 import { input, output } from '../testing/operations.js';
 import type { Part } from './attention-heads.js';
 import { Heads } from './attention-heads.js';
+import { ALONE } from './product-step.js';
+import { realSide, runProduct } from './products.js';
+import type { KernelStep } from './step.js';
 import { Lowering } from './step.js';
 
 const kernels = await nativeKernels();
@@ -52,6 +55,25 @@ function gradientOf(factory: BackendFactory, tokens: number): Elements | undefin
 it('NUMERICS-N1: chains over queries go on from one part of them to the next', ({ skip }) => {
   if (typeof kernels === 'string') return skip(kernels);
   expect(gradientOf(vectors, 514)).toEqual(gradientOf(cpu({ kernels }), 514));
+});
+
+it('ACCESSES-1: chains that go on read no element of the output that another one writes', () => {
+  const values = [input(1, 1), input(1, 1), output(1, 1)];
+  const to = new Lowering({ values, ops: [] }, { vectorWidth: 1 });
+  runProduct(to, {
+    name: 'resumed', a: realSide('a', 0, 1, true), b: realSide('b', 1, 1, false), out: 2,
+    outFirst: 0, outWide: 1, isResumed: true, bias: undefined, activation: 'none', m: 1, n: 1, k: 1,
+    batch: ALONE, isBf16: false, kernels: new Map(),
+  });
+  const { kernel, groups, uniforms } = to.lowered.steps[0] as KernelStep;
+  const device = referenceDevice()();
+  const [buffer, elements] = [device.allocate(12), Float32Array.of(2, 3, 4)];
+  device.write(buffer, 0, new Uint8Array(elements.buffer));
+  const buffers = [0, 1, 2].map((first) => ({ buffer, first, length: 1 }));
+  device.launch([{ kernel: device.load(kernel), groups, buffers, uniforms }]);
+  device.read(buffer, 0, new Uint8Array(elements.buffer));
+  device.close();
+  expect([...elements]).toEqual([2, 3, 10]);
 });
 
 it.each([

@@ -76,22 +76,28 @@ function tileKernel(
       const first = k.add(at(sizes, 'outFirst'), outSample);
       const outLines = inRows.map((row) => k.add(first, k.multiply(row, at(sizes, 'outWide'))));
       const zero = k.constant('f32', 0);
-      const sums = outLines.map((line) => inColumns.map((column) =>
-        k.variable(isResumed === true ? k.load(out, k.add(line, column)) : zero)));
+      const sums = rows.map(() => columns.map(() => k.variable(zero)));
+      const eachInside = (body: (sum: Variable<'f32'>, line: Word, column: Word) => void): void => {
+        const isWithin = columns.map((column) => k.less(column, at(sizes, 'n')));
+        rows.forEach((row, r) => k.when(k.less(row, at(sizes, 'm')), () => {
+          columns.forEach((column, c) => k.when(isWithin[c] as Value<'bool'>, () => // as many
+            body(sums[r]?.[c] as Variable<'f32'>, outLines[r] ?? first, column))); // as many
+        }));
+      };
+      // What lies beyond must not read the last of the output, which another work-item writes.
+      if (isResumed === true) {
+        eachInside((sum, line, column) => k.set(sum, k.load(out, k.add(line, column))));
+      }
       writeChains(k, product, {
         memories: [of['a'], of['b']] as [MemoryOf, MemoryOf], // as above
         sizes, rows: inRows, left, sums, zero,
         lines: inRows.map((row) => a.line(k, sizes, row, aSample)),
         bLines: inColumns.map((column) => b.line(k, sizes, column, bSample)),
       });
-      const isWithin = columns.map((column) => k.less(column, at(sizes, 'n')));
-      rows.forEach((row, r) => k.when(k.less(row, at(sizes, 'm')), () => {
-        columns.forEach((column, c) => k.when(isWithin[c] as Value<'bool'>, () => { // as many
-          const sum = k.get(sums[r]?.[c] as Variable<'f32'>); // as many
-          const result = finished(k, product, sum, of['bias'] as MemoryOf<'f32'>, column);
-          k.store(out, k.add(outLines[r] ?? first, column), result);
-        }));
-      }));
+      eachInside((sum, line, column) => {
+        const result = finished(k, product, k.get(sum), of['bias'] as MemoryOf<'f32'>, column);
+        k.store(out, k.add(line, column), result);
+      });
     }));
 }
 

@@ -147,3 +147,13 @@ test('KERNELS-K1: a sum of other rows stays apart, and one whose rows nothing te
     tape.output(tape.add(sum, x));
   })).toEqual(['map', 'map', 'map']);
 });
+
+test('FUSE-1: a map keeps an unused function of rows that lets an out have one for each', () => {
+  const steps = [
+    { kind: 'input', index: 0 }, { kind: 'rowSum', of: [0] }, { kind: 'constant', value: 2 },
+  ] as const;
+  const unused = { inputs: 1, steps, results: [0, 2] };
+  expect(fusedKinds((tape, x) => {
+    for (const out of tape.map(unused, [tape.relu(x)])) tape.output(out);
+  })).toEqual(['map', 'map']);
+});

@@ -1,8 +1,8 @@
 import type { Expression, Op, Program, Shape, ValueId } from './contract.js';
 import type { Term } from './expression.js';
 import {
-  inputTerm, isOfRow, MAX_EXPRESSION_STEPS, MAX_EXPRESSION_VALUES, MAX_ROW_FUNCTIONS, termsOf,
-  traceTerms,
+  inputTerm, isOfRow, MAX_EXPRESSION_STEPS, MAX_EXPRESSION_VALUES, MAX_ROW_FUNCTIONS, readsRows,
+  termsOf, traceTerms,
 } from './expression.js';
 import { shapeOfMap } from './map-shape.js';
 import { readerCounts } from './operands.js';
@@ -60,6 +60,8 @@ class Fusing {
       const joined = join(op, before, id);
       // What is left of the inputs may say less of the rows.
       if (joined === undefined || !sameShape(this.#shapeOf(joined), this.#shapeOf(op))) continue;
+      // Tracing drops unused functions of rows, and without any no out has one number for each.
+      if (readsRows(op.expression) && !readsRows(joined.expression)) continue;
       kept.delete(before);
       for (const read of new Set(op.inputs)) {
         if (before.inputs.includes(read)) this.#dropReader(read);

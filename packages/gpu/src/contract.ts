@@ -15,7 +15,10 @@ export type Slot = number;
  * A program prepared for one device. It owns the memory of its temporaries until it is released.
  */
 export interface Executable {
-  /** As it runs: a backend may have rewritten operations and temporaries, to the same results. */
+  /**
+   * As it runs: a backend may have rewritten operations and temporaries, to the same results, also
+   * with fields of its own that `compile` refuses.
+   */
   readonly program: Program;
   readonly temporaryBytes: number;
   /** Releasing twice throws GPU_STALE_SLOT. */

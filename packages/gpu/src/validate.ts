@@ -1,8 +1,10 @@
 import type { BackendCapabilities, Op, Program, ValueId } from './contract.js';
 import { GpuError } from './errors.js';
 import { OpCheck, valueAt } from './op-check.js';
+import type { ResidualProduct } from './operands.js';
 import { operandsOf } from './operands.js';
 import { checkShape, elementCount } from './shape.js';
+import { isStrided } from './strided-value.js';
 
 /**
  * Refuses a program that a backend must not run. Owns the rules of BACKEND-4, -5 and -6; allocates
@@ -35,6 +37,7 @@ export function validateProgram(program: Program, supported: Supported): void {
         `${where}: the backend runs ${known} and nothing else`,
       );
     }
+    if ((op as ResidualProduct).residual !== undefined) refuseRewritten(where, 'a residual');
     checkOrder(program, op, where, written);
     new OpCheck(program, where).check(op);
   });
@@ -42,6 +45,14 @@ export function validateProgram(program: Program, supported: Supported): void {
     if (value.role !== 'output' || value.part !== undefined || written.has(id)) return;
     throw new GpuError('GPU_PROGRAM_INVALID', `value ${id}: an output that no operation writes`);
   });
+}
+
+/** What one backend adds for its own kernels, others would pass over or trust unchecked. */
+function refuseRewritten(where: string, what: string): never {
+  throw new GpuError(
+    'GPU_PROGRAM_INVALID',
+    `${where}: has ${what}, which only a backend may add; compile the program that it was given`,
+  );
 }
 
 function checkCounts(program: Program): void {
@@ -60,6 +71,7 @@ function checkCounts(program: Program): void {
 function checkValue(program: Program, id: ValueId, supported: Supported): void {
   const { shape, dtype, part, role } = valueAt(program, id, `value ${id}`);
   checkShape(shape, `value ${id}`);
+  if (isStrided(program.values[id])) refuseRewritten(`value ${id}`, 'strides');
   if (!supported.dtypes.includes(dtype)) {
     const known = supported.dtypes.join(', ');
     throw new GpuError('GPU_NOT_SUPPORTED', `value ${id}: ${dtype}, the backend has ${known}`);

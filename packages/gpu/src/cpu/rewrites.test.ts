@@ -103,6 +103,22 @@ test.each<Case>([
   expect(kindsRun(native ?? {}, build)).toBe(native === undefined ? unfused(build) : kinds);
 });
 
+test.for<[string, Build]>([
+  ['a residual', (t) => t.add(product(t), t.input([7, 5]))],
+  ['strides', (t) => t.relu(slice(t, t.input([3, 4]), { axis: 1, from: 1, to: 3 }))],
+])('VALIDATE-1: a program that a backend has given %s is refused', ([what, build], { skip }) => {
+  if (what === 'a residual' && native === undefined) return skip('there are no native kernels');
+  const tape = createTape();
+  tape.output(build(tape));
+  const [first, second] = [open(native ?? {}), open({})];
+  const { program } = first.compile(tape.program());
+  expect(() => second.compile(program)).toThrow(expect.objectContaining({
+    code: 'GPU_PROGRAM_INVALID', message: expect.stringContaining(`has ${what}`),
+  }));
+  first.close();
+  second.close();
+});
+
 function unfused(build: Build): string {
   const tape = createTape();
   build(tape);

@@ -86,6 +86,11 @@ describe('view', () => {
     expect(met).toContain(view.find('new'));
   });
 
+  it('next finds the only acceptable member, wherever a new round puts it', () => {
+    const view = viewOf(ids(3).map((id) => fact(id)));
+    expect(ids(20).map(() => view.next(random, odd))).toEqual(ids(20).map(() => 1));
+  });
+
   it('pick finds all that are acceptable, each once', () => {
     const view = viewOf(ids(20).map((id) => fact(id)));
     expect(new Set(view.pick(50, random, odd)).size).toBe(10);

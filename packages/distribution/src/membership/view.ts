@@ -140,7 +140,8 @@ export class View {
    * another order, so that the time until a failure is met is bounded.
    */
   next(random: Random, accept: (member: number) => boolean): number | undefined {
-    for (let tries = 0; tries < this.#size; tries += 1) {
+    // What is left of this round, and the whole of the next.
+    for (let tries = 0; tries < 2 * this.#size; tries += 1) {
       if (this.#nextInOrder >= this.#size) {
         this.#shuffle(random);
         this.#nextInOrder = 0;

@@ -154,6 +154,21 @@ describe('removal', () => {
     expect(messages).toMatchObject([{ to: 'b:1', message: { updates: [{ state: 'removed' }] } }]);
   });
 
+  it('two that have removed each other do not tell each other so for ever', () => {
+    const nodes = [nodeOf(), nodeOf({ id: 'b', address: 'b:1' })];
+    for (const [node, other] of [nodes, nodes.toReversed()]) {
+      receive(node, message(other.id, { kind: 'heartbeat' }));
+      node.remove(other.id, 0);
+      node.take();
+    }
+    let flying = [message('b', { kind: 'digest', digest: 0 })];
+    for (let turn = 0; turn < 4; turn += 1) {
+      flying = flying.flatMap((each) => receive(nodes[turn % 2], each).messages)
+        .map((outgoing) => outgoing.message);
+    }
+    expect(flying).toEqual([]);
+  });
+
   it('SWIM-4: a node that learns of its own removal is silent', () => {
     const node = nodeOf();
     const removed = fact('a', { incarnation: 2 * START - 1, state: 'removed' });

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 
 import { Exchange } from './exchange.js';
 import { FactTable } from './fact-table.js';
+import { lastOfStart } from './messages.js';
 import type { MemberFact, MemberState, SwimMessage } from './messages.js';
 import { resolveSwimOptions } from './options.js';
 import type { ResolvedSwimOptions, SwimOptions } from './options.js';
@@ -114,7 +115,7 @@ class Swim implements SwimNode {
   receive(message: SwimMessage, nowMs: number): void {
     this.#requireTaken();
     if (this.state === 'removed' || message.from.id === this.id) return;
-    if (!this.#greet(message.from, nowMs)) return;
+    if (!this.#greet(message, nowMs)) return;
     if (message.kind === 'view') {
       this.#exchange.receive(message, nowMs);
       return;
@@ -160,13 +161,16 @@ class Swim implements SwimNode {
    * Learns of the sender, and tells it if something else holds of it, so that it can refute that.
    * False for a sender that was removed: its other words do not count.
    */
-  #greet(from: MemberFact, nowMs: number): boolean {
+  #greet({ kind, from, updates }: SwimMessage, nowMs: number): boolean {
     this.#roster.learn(from, nowMs);
     const held = this.member(from.id);
     if (held === undefined) return true;
     const agrees = held.incarnation === from.incarnation && held.state === from.state
       && held.address === from.address;
-    if (!agrees) this.#roster.sendFacts(from.address, { kind: 'gossip' }, [held]);
+    // Two that can refute nothing would answer each other's corrections for ever.
+    const isEcho = kind === 'gossip' && updates[0]?.id === this.id
+      && held.incarnation === lastOfStart(held.incarnation);
+    if (!agrees && !isEcho) this.#roster.sendFacts(from.address, { kind: 'gossip' }, [held]);
     return held.state !== 'removed';
   }
 

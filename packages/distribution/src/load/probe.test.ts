@@ -52,6 +52,12 @@ describe('ARCHITECTURE-D6: nodeLoadProbe', () => {
     });
   });
 
+  it('gives shares where no time is counted, and more memory is free than there is', async () => {
+    const counters = { ...START, cpu: { busy: 0, total: 0 }, memoryUsage: -0.5 };
+    const { sample } = await probing([counters, counters]);
+    expect(await sample()).toMatchObject({ cpuUsage: 0, memoryUsage: 0 });
+  });
+
   it('repeats the last figure while the kernel\'s counters stand still', async () => {
     const { time, sample } = await probing([START, START, START]);
     expect(await sample()).toMatchObject({ cpuUsage: 0.3, networkBandwidth: 0 });

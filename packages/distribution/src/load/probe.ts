@@ -27,8 +27,9 @@ function machineCounters(): ReadCounters {
   return procCounters((path) => readFile(path, 'utf8'));
 }
 
+/** A sandbox may count no time at all, and a container more memory free than it has. */
 function share(part: number, whole: number): number {
-  return Math.min(Math.max(part / whole, 0), 1);
+  return whole === 0 ? 0 : Math.min(Math.max(part / whole, 0), 1);
 }
 
 class CounterProbe implements LoadProbe {
@@ -75,7 +76,7 @@ class CounterProbe implements LoadProbe {
     this.#readAtMs = readAtMs;
     return {
       cpuUsage: this.#cpuUsage,
-      memoryUsage: counters.memoryUsage,
+      memoryUsage: share(counters.memoryUsage, 1),
       gpuUsage,
       networkBandwidth: this.#networkBandwidth,
     };

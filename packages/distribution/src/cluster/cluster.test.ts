@@ -423,3 +423,12 @@ it('the load of each node reaches all others, with its age', async () => {
   expect(c?.load).toEqual(MEASURED);
   expect(c?.loadAgeMs).toBeGreaterThan(2_900);
 });
+
+it('a load that the others would refuse is not reported, and costs no connection', async () => {
+  const { machines, nodes: [a] } = await started(['a']);
+  const probe = { sample: async () => ({ ...MEASURED, gpuUsage: [35] }) };
+  await machines.pass(machines.join('b', { probe }));
+  await machines.time.run(5_000);
+  expect(a?.port.faults.malformed).toBe(0);
+  expect(a?.nodes()[1]).toMatchObject({ state: 'alive', load: undefined });
+});

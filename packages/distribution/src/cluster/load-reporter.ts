@@ -3,6 +3,7 @@ import type { GpuInfo, LoadProbe } from '../contract.js';
 import type { SwimTimings } from '../membership/options.js';
 import type { LoadBoard } from './load-board.js';
 import type { LoadReport } from './messages.js';
+import { requireReport } from './messages.js';
 
 export interface LoadReporterParts {
   readonly id: string;
@@ -58,6 +59,7 @@ export class LoadReporter {
     const load = await probe.sample();
     this.#sequence += 1;
     const report = { id, boot, sequence: this.#sequence, ageMs: 0, gpus, load };
+    requireReport(report); // or they would close the connection that gossip needs too
     board.put(report, clock.monotonicMs());
   }
 }

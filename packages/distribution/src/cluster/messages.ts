@@ -201,6 +201,11 @@ const report = record<LoadReport>({
   }),
 });
 
+/** @throws RuntimeError RUNTIME_CODEC_MALFORMED for a report that the others would refuse */
+export function requireReport(value: LoadReport): void {
+  decode(report, encode(report, value));
+}
+
 const messageForm = oneOf<ClusterMessage>({
   join: { node, address, asked: address, hasRaft: flag, seekers },
   seekers: { asked: address, seekers },

@@ -59,7 +59,7 @@ export interface ClusterOptions {
   readonly timers: Timers;
   /** Seeded anew in each start: it names disks and starts. */
   readonly random: Random;
-  /** Measures what this node reports of itself. */
+  /** Measures what this node reports of itself. Figures out of their range are not reported. */
   readonly probe: LoadProbe;
   /**
    * At most MAX_GPUS_PER_NODE, in the order in which the probe reports their use.

@@ -1,5 +1,6 @@
 import { memoryStorage, memoryTransport, RuntimeError } from '@ganglion/runtime';
 import { expect, it, vi } from 'vitest';
+import { DistributionError } from '../errors.js';
 import { ClusterMachines } from '../fixtures/cluster-machines.js';
 
 it('ENTRANCE-1: a member that still opens its log helps nobody to found a cluster', async () => {
@@ -35,6 +36,23 @@ it.each([
   vi.spyOn(transport, 'connect').mockRejectedValue(error);
   await expect(machines.pass(machines.join('a', { transport })))
     .rejects.toThrow(/no member of the cluster shop has answered .* last: as told$/);
+});
+
+it('ENTRANCE-1: a seed that refuses the hello while discovery is asked is not absent', async () => {
+  const machines = new ClusterMachines({ bootstrap: true });
+  const { timers } = machines.time;
+  const transport = memoryTransport();
+  const cause = new DistributionError('DISTRIBUTION_PROTOCOL_DIFFERS', 'as told');
+  const refusal = new RuntimeError('RUNTIME_CONNECTION_REFUSED', 'as told', { cause });
+  let refuse: ((error: Error) => void) | undefined;
+  vi.spyOn(transport, 'connect').mockReturnValue(new Promise((_, reject) => (refuse = reject)));
+  const find = vi.fn<() => Promise<string[]>>(async () => {
+    refuse?.(refusal);
+    return timers.sleep(10).then(() => ['b']);
+  }).mockResolvedValueOnce(['b']);
+  const joined = machines.join('a', { transport, discovery: { name: 'dns', find } });
+  await expect(machines.pass(joined.then(({ id }) => id)))
+    .rejects.toMatchObject({ code: 'DISTRIBUTION_PROTOCOL_DIFFERS' });
 });
 
 it('ENTRANCE-1: the first node founds while the name of the cluster has no record', async () => {

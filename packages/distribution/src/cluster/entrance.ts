@@ -190,6 +190,7 @@ const NOT_ABSENT = /^(ECONNRESET|EAI_AGAIN|EPROTO)$|SSL|TLS|CERT|VERIFY/;
 /** False where somebody may be there, and for an address that is none. */
 function isAbsence(error: unknown): boolean {
   if (!(error instanceof RuntimeError)) return true;
+  if (error.cause instanceof DistributionError) return false;
   const { code = '' }: Partial<NodeJS.ErrnoException> = error.cause ?? {};
   return error.code !== 'RUNTIME_TRANSPORT_ADDRESS' && !NOT_ABSENT.test(code);
 }

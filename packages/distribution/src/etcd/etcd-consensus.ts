@@ -80,7 +80,7 @@ class EtcdConsensus implements Consensus {
   }
 
   async start(): Promise<void> {
-    const { id, prefix, founders } = this.#options;
+    const { id, prefix, founders, endpoints, requestMs, leaseMs, timers } = this.#options;
     await requireEtcd(this.#gateway, this.#options);
     await this.#atAnyEndpoint(() => this.#feed.load());
     if (this.#view.group.revision === 0 && founders.length > 0) {
@@ -91,7 +91,14 @@ class EtcdConsensus implements Consensus {
     standing.catch(() => undefined); // it ends with the consensus
     this.#tick();
     if (!this.#view.member(id).isMember) return;
-    await Promise.race([standing, new Promise<void>((resolve) => (this.#onRemoved = resolve))]);
+    // Each endpoint may be silent once, and so may the watch.
+    const limitMs = endpoints.length * requestMs + leaseMs;
+    let limit: Timer | undefined;
+    await Promise.race([standing, new Promise<void>((resolve, reject) => {
+      this.#onRemoved = resolve;
+      const reason = `${id} has no session after ${limitMs} ms`;
+      limit = timers.after(limitMs, () => reject(unreachable(reason)));
+    })]).finally(() => limit?.cancel());
   }
 
   async propose(command: Uint8Array): Promise<number> {

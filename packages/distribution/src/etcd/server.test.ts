@@ -2,8 +2,11 @@ import { createServer } from 'node:http';
 import type { RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Timers } from '@ganglion/runtime/contract';
+import { virtualTime } from '@ganglion/runtime/testing';
 import { afterEach, expect, it } from 'vitest';
+import { etcd as start } from './etcd-consensus.js';
 import { Gateway } from './gateway.js';
+import { base64, GROUP, keyOf, memberKey } from './group-keys.js';
 import { requireEtcd } from './server.js';
 
 /** Time passes only where a server lets it. */
@@ -74,6 +77,32 @@ it('DISTRIBUTION_ETCD_UNREACHABLE: says of each endpoint why it is of no use', a
     message: 'no endpoint of etcd answers: http://127.0.0.1:1: connect ECONNREFUSED 127.0.0.1:1; '
       + `${silent}: no answer within 5000 ms; ${busy}: it answers 503 <html>; ${lost}: x`,
   });
+});
+
+it('DISTRIBUTION_ETCD_UNREACHABLE: a start does not wait for ever for its session', async () => {
+  const kvs = Object.entries({
+    [GROUP]: { ganglion: 1, commands: 0, claims: 0 },
+    [memberKey('a')]: { isMember: true, boot: '', done: 0 },
+  }).map(([name, value]) => (
+    { key: keyOf('/ganglion', name), value: base64(JSON.stringify(value)), mod_revision: '1' }
+  ));
+  const answers: Record<string, readonly [number, string]> = {
+    '/version': version,
+    [login]: isOpen,
+    '/v3/kv/range': [200, JSON.stringify({ header: { revision: '1' }, kvs })],
+  };
+  const time = virtualTime();
+  const endpoint = await serve(({ url = '' }, response) => {
+    if (url === '/v3/lease/grant') time.advance(15_000);
+    const [status, text] = answers[url] ?? [503, '{"code":14,"error":"no leader"}'];
+    response.writeHead(status).end(text);
+  });
+  const options = { id: 'a', endpoints: [endpoint], founders: [] };
+  await expect(start({ ...options, clock: time.clock, timers: time.timers }))
+    .rejects.toMatchObject({
+      code: 'DISTRIBUTION_ETCD_UNREACHABLE',
+      message: 'etcd does not answer: a has no session after 15000 ms',
+    });
 });
 
 const needed = 'etcd() needs 3.4 or a later 3';

@@ -1,15 +1,22 @@
 import type { Clock } from '@ganglion/runtime/contract';
 import type { Lease } from '../contract.js';
 
+type Settle = (ticket: number, epoch: number) => void;
+
 /** The leases that a member's session holds, by epoch; all are valid for as long. */
 export class HeldLeases {
   readonly #clock: Clock;
+  readonly #settle: Settle;
   readonly #epochs = new Set<number>();
+  /** Epochs that their callers have yet to get, by ticket. */
+  readonly #granted = new Map<number, number>();
   /** Until then no other can have a lease of this session. */
   #validUntilMs = 0;
 
-  constructor(clock: Clock) {
+  /** @param settle gives a caller its epoch */
+  constructor(clock: Clock, settle: Settle) {
     this.#clock = clock;
+    this.#settle = settle;
   }
 
   get size(): number {
@@ -20,16 +27,20 @@ export class HeldLeases {
     return [...this.#epochs];
   }
 
-  add(epoch: number): void {
-    this.#epochs.add(epoch);
+  /** The group has given a lease. Its caller gets it once it is held for certain. */
+  grant(ticket: number, epoch: number): void {
+    this.#granted.set(ticket, epoch);
+    this.#handOver();
   }
 
   extend(untilMs: number): void {
     this.#validUntilMs = Math.max(this.#validUntilMs, untilMs);
+    this.#handOver();
   }
 
   clear(): void {
     this.#epochs.clear();
+    this.#granted.clear();
   }
 
   /** @param release tells the group; called once at most */
@@ -45,5 +56,14 @@ export class HeldLeases {
         if (this.#epochs.delete(epoch)) await release();
       },
     };
+  }
+
+  #handOver(): void {
+    if (this.#granted.size === 0 || this.#clock.monotonicMs() >= this.#validUntilMs) return;
+    for (const [ticket, epoch] of this.#granted) {
+      this.#epochs.add(epoch);
+      this.#settle(ticket, epoch);
+    }
+    this.#granted.clear();
   }
 }

@@ -392,6 +392,16 @@ describe('CLUSTER-C6: leases', () => {
     expect(lease.isHeld()).toBe(false);
   });
 
+  it('are held when they are given, though the group took longer than they last', async () => {
+    const { members, member, pass, time } = await founded(THREE);
+    await members.stop('b');
+    await members.stop('c');
+    const isHeld = member('a').lease('trainer').then((lease) => lease.isHeld());
+    await time.run(2 * LEASE_MS);
+    await members.start('b');
+    expect(await pass(isHeld)).toBe(true);
+  });
+
   it('end with a restart of their holder', async () => {
     const { members, group, member, pass } = await founded(THREE);
     const lease = await pass(member('a').lease('trainer'));

@@ -84,7 +84,7 @@ export class RaftConsensus implements Consensus {
     this.#reads = new Reads(lastRead, options.pendingMax);
     this.#source = new Source({ random: random.fork('source'), contacts: () => this.#contacts() });
     this.#electorate = new Electorate(id, options.isAlive);
-    this.#held = new HeldLeases(clock);
+    this.#held = new HeldLeases(clock, (ticket, epoch) => this.#submissions.settle(ticket, epoch));
     this.#history = new History(options);
     this.#submissions = new Submissions(options);
     this.#submissions.begin({ node: id, boot });
@@ -335,8 +335,7 @@ export class RaftConsensus implements Consensus {
     if (effect.kind === 'over') {
       void this.#beginSession();
     } else if (effect.kind === 'held') {
-      this.#held.add(effect.epoch);
-      this.#submissions.settle(effect.ticket, effect.epoch);
+      this.#held.grant(effect.ticket, effect.epoch);
     } else if (effect.kind === 'refused' || effect.kind === 'missed') {
       this.#submissions.fail(effect.ticket, effect.kind);
     } else {

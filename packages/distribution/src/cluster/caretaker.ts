@@ -5,6 +5,8 @@
  *
  * CARETAKER-1: a new leader removes nobody for as long as a suspicion lasts at least. After a time
  *   without a majority, those who meet first would else remove whom they had yet to hear again.
+ * CARETAKER-2: a silent start that has not become a member is forgotten without a decision, and by
+ *   the leader alone: another node may have yet to read of its join.
  */
 import type { Consensus, MemberChange } from '../contract.js';
 import type { SwimTimings } from '../membership/options.js';
@@ -19,8 +21,10 @@ export interface CaretakerParts {
   readonly propose: (command: RegistryCommand) => Promise<unknown>;
   /** Whether the node answers, and its address is known. */
   readonly isAlive: (id: string) => boolean;
-  /** Whether its silence has lasted long enough for its removal. */
-  readonly isDue: (node: RegisteredNode) => boolean;
+  /** By id, the start whose silence has lasted long enough for its removal. */
+  readonly due: ReadonlyMap<string, number>;
+  /** Removes a start from gossip, and so from `due`. */
+  readonly forget: (id: string) => void;
   /** Whether gossip knows this very start of the node. */
   readonly isMet: (node: RegisteredNode) => boolean;
   readonly unmetMs: number;
@@ -44,7 +48,7 @@ export class Caretaker {
 
   /** Begins what there is to do, if this node leads. */
   tick(nowMs: number): void {
-    const { consensus, registry, propose, isCurrent, timings } = this.#parts;
+    const { consensus, registry, propose, forget, isCurrent, timings } = this.#parts;
     if (consensus.status().role !== 'leader') {
       this.#unmet.clear();
       this.#removesMs = undefined;
@@ -60,6 +64,10 @@ export class Caretaker {
         // Who was frozen itself has led until now, and may have found a message meanwhile.
         const { id, boot } = silent;
         if (this.#isSilent(silent, nowMs)) await propose({ kind: 'remove', id, boot });
+      }));
+    } else if (this.#strangers().length > 0 && nowMs >= this.#removesMs) {
+      this.#do(consensus.read().then(() => {
+        if (isCurrent()) for (const id of this.#strangers()) forget(id);
       }));
     } else if (change !== undefined) this.#do(consensus.changeMembers(change));
   }
@@ -83,8 +91,15 @@ export class Caretaker {
   }
 
   #isSilent(node: RegisteredNode, nowMs: number): boolean {
-    const { isDue, unmetMs } = this.#parts;
-    return isDue(node) || nowMs - (this.#unmet.get(node.boot) ?? nowMs) >= unmetMs;
+    const { due, unmetMs } = this.#parts;
+    const unmetSinceMs = this.#unmet.get(node.boot) ?? nowMs;
+    return due.get(node.id) === node.start || nowMs - unmetSinceMs >= unmetMs;
+  }
+
+  /** See CARETAKER-2. */
+  #strangers(): readonly string[] {
+    const { due, registry } = this.#parts;
+    return [...due].filter(([id, start]) => registry.node(id)?.start !== start).map(([id]) => id);
   }
 
   /** Of the group: who went goes first, so that nobody waits for the dead; but never the last. */

@@ -97,7 +97,8 @@ export class ClusterNode implements Cluster {
       isCurrent: () => log.index >= consensus.status().committedIndex,
       propose: (command) => consensus.propose(encodeCommand(command)),
       isAlive: (id) => this.#roll.isAlive(id),
-      isDue: (node) => this.#due.get(node.id) === node.start,
+      due: this.#due,
+      forget: (id) => this.#forget(id),
       isMet: (node) => isMet(node, swim.member(node.id)),
     });
   }
@@ -320,19 +321,13 @@ export class ClusterNode implements Cluster {
 
   #hearOf({ kind, id, incarnation }: SwimEvent): void {
     const node = this.#log.registry.node(id);
-    const isMember = node !== undefined && node.start === startOf(incarnation);
     if (id === this.#parts.options.id && kind === 'removed') this.#end();
-    else if (kind === 'removalDue') {
-      // It is told once, perhaps before this node has read of that start's join.
-      this.#due.set(id, startOf(incarnation));
-      // Whoever has not become a member while there is a leader is forgotten without a decision.
-      if (!isMember && this.#parts.consensus.status().leader !== undefined) this.#forget(id);
-    } else if (node === undefined) this.#due.delete(id);
+    // It is told once, perhaps before this node has read of that start's join.
+    else if (kind === 'removalDue') this.#due.set(id, startOf(incarnation));
     else {
-      if (kind === 'alive') {
-        this.#due.delete(id);
-        this.#heardMs.set(id, this.#parts.options.clock.monotonicMs());
-      }
+      this.#due.delete(id);
+      if (node === undefined) return;
+      if (kind === 'alive') this.#heardMs.set(id, this.#parts.options.clock.monotonicMs());
       this.#roll.refresh(node, this.#parts.swim.member(id));
     }
   }

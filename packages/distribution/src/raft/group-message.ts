@@ -15,7 +15,13 @@ export type GroupMessage =
   | RaftMessage
   /** Commands of the group's, each encoded as it will be in the log. */
   | { readonly kind: 'submit'; readonly to: string; readonly commands: readonly Uint8Array[] }
-  | { readonly kind: 'change'; readonly to: string; readonly change: MemberChange };
+  | {
+      readonly kind: 'change';
+      readonly to: string;
+      readonly change: MemberChange;
+      /** Up to where its sender has applied the log, and found it not done. */
+      readonly index: number;
+    };
 
 /** Of the commands in one message. In an entry, the smallest takes twice its bytes. */
 export function partBytesOf({ frameBytesMax }: Transport): number {
@@ -64,7 +70,7 @@ const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
     committed: count,
   },
   submit: { to: text, commands: listOf(bytes) },
-  change: { to: text, change: changeForm },
+  change: { to: text, change: changeForm, index: count },
 });
 
 export function encodeMessage(message: GroupMessage): Uint8Array {

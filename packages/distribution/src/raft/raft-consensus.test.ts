@@ -144,6 +144,29 @@ describe('CLUSTER-C7: raft()', () => {
     expect(b.members().toSorted()).toEqual(ids);
   });
 
+  it('does not make a change again when a request for it comes late', async () => {
+    const transport = memoryTransport();
+    const connect = transport.connect.bind(transport);
+    const repeats: (() => void)[] = [];
+    transport.connect = async (address, handler) => {
+      const connection = await connect(address, handler);
+      const send = connection.send.bind(connection);
+      connection.send = (frame) => {
+        const copy = frame.slice();
+        if (decodeMessage(copy).kind === 'change') repeats.push(() => send(copy));
+        return send(frame);
+      };
+      return connection;
+    };
+    const { leader, member, pass } = await founded(THREE, { transport });
+    const follower = member(await leader() === 'a' ? 'b' : 'a');
+    await pass(follower.changeMembers({ add: 'd' }));
+    await pass(follower.changeMembers({ remove: 'd' }));
+    repeats[0]();
+    await pass(follower.propose(bytes('x')));
+    expect(follower.members().toSorted()).toEqual(THREE);
+  });
+
   it('ELECTORATE-1: members that never ran stop nothing, and vote when they do run', async () => {
     const { members, group, member, pass, time } = await founded(['a']);
     for (const add of ['b', 'c']) await pass(member('a').changeMembers({ add }));

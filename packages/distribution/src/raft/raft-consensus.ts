@@ -262,10 +262,12 @@ export class RaftConsensus implements Consensus {
     this.#work();
   }
 
-  #requestChange(change: MemberChange): void {
-    const { role, leader } = this.#node.status;
+  /** One from before the last change may be done and undone: who still waits asks again. */
+  #requestChange(change: MemberChange, index = this.#applied): void {
+    const { role, leader: to } = this.#node.status;
+    if (index < this.#node.log.latest.index) return;
     if (role === 'leader') this.#reconfigure(this.#electorate.after(this.#configuration, change));
-    else if (leader !== undefined) this.#links.send(leader, { kind: 'change', to: leader, change });
+    else if (to !== undefined) this.#links.send(to, { kind: 'change', to, change, index });
   }
 
   #reconfigure(next: Configuration | undefined): void {
@@ -275,7 +277,7 @@ export class RaftConsensus implements Consensus {
 
   #receive(message: GroupMessage): void {
     if (message.to !== this.#options.id || this.#stopped !== undefined) return;
-    if (message.kind === 'change') this.#requestChange(message.change);
+    if (message.kind === 'change') this.#requestChange(message.change, message.index);
     else if (message.kind !== 'submit') this.#step(message);
     else if (this.#node.status.role === 'leader') this.#pass(this.#options.id, message.commands);
     this.#work();

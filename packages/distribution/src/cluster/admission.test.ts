@@ -21,7 +21,9 @@ function door() {
   void log.follow(group);
   const sent: ClusterMessage[] = [];
   const send = (_address: string, message: ClusterMessage): void => void sent.push(message);
-  const admission = new Admission({ cluster: 'c', hasRaft: false, consensus: group, log, send });
+  const admission = new Admission({
+    cluster: 'c', hasRaft: false, consensus: group, log, send, removedStart: () => 0,
+  });
   const ask = (of: NodeStart): Promise<void> => admission.join(
     { kind: 'join', node: of, address: 'there', asked: 'here', hasRaft: false, seekers: [] });
   const remove = async (of: NodeStart): Promise<void> => {

@@ -18,6 +18,8 @@ export interface AdmissionParts {
   readonly hasRaft: boolean;
   readonly consensus: Consensus;
   readonly log: RegistryLog;
+  /** The start of a node that gossip holds for removed; 0 if none. */
+  readonly removedStart: (id: string) => number;
   readonly send: (address: string, message: ClusterMessage) => void;
 }
 
@@ -75,9 +77,10 @@ export class Admission {
   }
 
   async join({ node, address, asked, hasRaft }: MessageOf<'join'>): Promise<void> {
-    const { cluster, consensus, log, send } = this.#parts;
+    const { cluster, consensus, log, removedStart, send } = this.#parts;
     const { boot } = node;
-    const starts = log.registry.startsBefore(node.id);
+    // Gossip also knows starts that never joined, and would stop each one below them.
+    const starts = Math.max(log.registry.startsBefore(node.id), removedStart(node.id));
     if (starts >= node.start) {
       send(address, { kind: 'earlierStarts', boot, starts });
       return;

@@ -27,7 +27,7 @@ import type { ClusterNodeParts } from './node-parts.js';
 import type { RegisteredNode, RegistryChange } from './registry.js';
 import { RegistryCheck } from './registry-check.js';
 import { encodeCommand, RegistryLog } from './registry-log.js';
-import { isMet, Roll, startOf } from './roll.js';
+import { isMet, removedStart, Roll, startOf } from './roll.js';
 import type { ClusterEvent, ClusterMember } from './roll.js';
 import { Search } from './search.js';
 
@@ -73,7 +73,9 @@ export class ClusterNode implements Cluster {
       for (const listener of this.#listeners) listener(event);
     });
     const hasRaft = options.consensus === undefined;
-    this.#admission = new Admission({ cluster, hasRaft, consensus, log, send });
+    this.#admission = new Admission({
+      cluster, hasRaft, consensus, log, send, removedStart: (id) => removedStart(swim.member(id)),
+    });
     this.#comeback = new Comeback(parts);
     this.#search = new Search(parts);
     this.#leavers = new Leavers(consensus);
@@ -226,10 +228,8 @@ export class ClusterNode implements Cluster {
     const { cluster, start, options } = this.#parts;
     if (this.#stopping !== undefined) return;
     if (message.kind === 'join') void this.#admission.join(message);
-    else if (message.kind === 'earlierStarts' && message.boot === start.boot) {
-      // Or it is a late answer to what the entrance asked.
-      if (message.starts >= start.start) this.#end();
-    } else if (message.kind === 'refused' && message.boot === start.boot) {
+    else if (message.kind === 'earlierStarts' && message.boot === start.boot) this.#end();
+    else if (message.kind === 'refused' && message.boot === start.boot) {
       this.#refuse(message.reason);
     } else if (!('cluster' in message) || message.cluster !== cluster) return;
     else if (message.kind === 'memberCheck') this.#admission.check(message);

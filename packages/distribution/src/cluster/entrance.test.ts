@@ -2,6 +2,8 @@ import { memoryStorage, memoryTransport, RuntimeError } from '@ganglion/runtime'
 import { expect, it, vi } from 'vitest';
 import { DistributionError } from '../errors.js';
 import { ClusterMachines } from '../fixtures/cluster-machines.js';
+import { seeds } from './discovery.js';
+import { Entrance } from './entrance.js';
 
 it('ENTRANCE-1: a member that still opens its log helps nobody to found a cluster', async () => {
   const machines = new ClusterMachines({ bootstrap: { expect: 2 }, joinMs: 5_000 });
@@ -66,6 +68,22 @@ it('ENTRANCE-1: a discovery that never answers founds nothing, and ends with joi
   const discovery = { name: 'dns', find: () => new Promise<never>(() => undefined) };
   await expect(machines.pass(machines.join('a', { discovery })))
     .rejects.toThrow('within 2000 ms; asked: dns (no answer yet)');
+});
+
+it('REGISTRY-2: takes the highest count of starts, though another member let it in', async () => {
+  const machines = new ClusterMachines();
+  const a = await machines.pass(machines.join('a', { bootstrap: true }));
+  const { receive } = Entrance.prototype;
+  const heard = vi.spyOn(Entrance.prototype, 'receive');
+  heard.mockImplementationOnce(function hear(this: Entrance, joined) {
+    const boot = joined.kind === 'joined' ? joined.boot : '';
+    for (const starts of [4, 1]) receive.call(this, { kind: 'earlierStarts', boot, starts });
+    receive.call(this, joined);
+  });
+  const b = await machines.pass(machines.join('b', { discovery: seeds(['a']) }));
+  heard.mockRestore();
+  await machines.time.run(1_000);
+  expect([b.start, a.nodes()[1]]).toMatchObject([5, { start: 5, state: 'alive' }]);
 });
 
 it('takes an option that is undefined as not given', async () => {

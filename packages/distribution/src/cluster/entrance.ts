@@ -77,7 +77,9 @@ export class Entrance {
       await timers.sleep(ASK_MS);
       if (this.#error !== undefined) throw this.#error;
       if (this.#earlierStarts >= disk.record.start) {
-        await disk.write({ start: this.#earlierStarts + 1 });
+        // Under another name: a member that knows of fewer may have let the lower start in.
+        await disk.write({ start: this.#earlierStarts + 1, boot: drawToken(random) });
+        this.#joined = undefined;
       }
       if (this.#joined === undefined) continue;
       const { cluster, snapshot, entry } = this.#joined;
@@ -104,7 +106,7 @@ export class Entrance {
       this.#settled.add(message.asked);
       this.#seekers.merge(message.seekers);
     } else if (message.kind === 'earlierStarts' && message.boot === boot) {
-      this.#earlierStarts = message.starts;
+      this.#earlierStarts = Math.max(this.#earlierStarts, message.starts);
     } else if (message.kind === 'joined' && message.boot === boot) {
       this.#joined = message;
     } else if (message.kind === 'refused' && message.boot === boot) {

@@ -46,6 +46,11 @@ export function startOf(incarnation: number): number {
   return Math.floor(incarnation / INCARNATIONS_PER_START);
 }
 
+/** The start that a fact holds for removed; 0 if none. */
+export function removedStart(fact: MemberFact | undefined): number {
+  return fact?.state === 'removed' ? startOf(fact.incarnation) : 0;
+}
+
 /** Whether gossip knows this very start of a node as a member, silent or not. */
 export function isMet(node: RegisteredNode, fact: MemberFact | undefined): boolean {
   const isActive = fact?.state === 'alive' || fact?.state === 'suspect';

@@ -54,3 +54,24 @@ it('CARETAKER-2: a node that has yet to read of a join does not remove that memb
   expect(machines.events.filter(({ kind }) => kind === 'removed')).toEqual([]);
   expect(a.nodes().map(({ state }) => state)).toEqual(['alive', 'alive', 'alive']);
 });
+
+it.each([0, 15_000])(
+  'REGISTRY-2: a new disk counts on from starts that never joined, %i ms without a leader later',
+  async (leaderlessMs) => {
+    const { machines, group, join, a } = await founded();
+    await join('b');
+    group.isLed = false;
+    for (let start = 2; start <= 4; start += 1) {
+      await machines.crash('b');
+      await expect(join('b', undefined, 2_000)).rejects.toThrow('had no leader');
+    }
+    await machines.crash('b');
+    await machines.time.run(leaderlessMs);
+    group.isLed = true;
+    await machines.time.run(15_000);
+    machines.replace('b');
+    await join('b');
+    await machines.time.run(2_000);
+    expect(a.nodes()[1]).toMatchObject({ id: 'b', start: 5, state: 'alive' });
+  },
+);

@@ -313,6 +313,13 @@ describe('CLUSTER-C7: raft()', () => {
     expect(later.isOver()).toBe(true);
   });
 
+  it('says that frames are too small for its snapshots, and how large they must be', async () => {
+    const transport = memoryTransport({ frameBytesMax: 2 ** 20 });
+    await expect(founded(['a'], { transport })).rejects.toThrow(
+      'the transport\'s frameBytesMax is 1048576, must be at least 11184811: a snapshot of 65536 ' +
+      'commands (retainedMax) and 8388608 bytes (retainedBytesMax) goes in one frame');
+  });
+
   it('refuses a storage that another member has', async () => {
     const storage = memoryStorage();
     await founded(['a'], { storage });

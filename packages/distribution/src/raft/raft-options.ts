@@ -141,11 +141,21 @@ const PARTS = [
 /** Of a command in a snapshot, at most, with room for the rest of it. */
 const RETAINED_OVERHEAD_BYTES = 128;
 
+/** A snapshot with all that is retained fits a frame, and so does a command. */
+function requireFrames({ transport, retainedMax, retainedBytesMax }: ResolvedRaftOptions): void {
+  const min = Math.max(retainedMax * RETAINED_OVERHEAD_BYTES, Math.ceil(retainedBytesMax / 0.75));
+  if (transport.frameBytesMax >= min) return;
+  throw new DistributionError('DISTRIBUTION_OPTION_INVALID',
+    `the transport's frameBytesMax is ${transport.frameBytesMax}, must be at least ${min}: a ` +
+    `snapshot of ${retainedMax} commands (retainedMax) and ${retainedBytesMax} bytes ` +
+    '(retainedBytesMax) goes in one frame');
+}
+
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   refuseUnknownKeys('raft', options, [...PARTS, ...Object.keys(raftDefaults)]);
   const resolved = withDefaults(raftDefaults, options);
-  const { transport, tickMs, commandBytesMax } = resolved;
+  const { tickMs, commandBytesMax } = resolved;
   requireText('id', resolved.id, 128);
   if (!Array.isArray(resolved.founders)) {
     const message = `founders is ${String(resolved.founders)}, must be a list of ids`;
@@ -155,12 +165,11 @@ export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   // A lease lasts longer than it takes to find another leader.
   requireInteger('leaseMs', resolved.leaseMs, { min: 40 * tickMs, max: 2 ** 31 });
   requireInteger('snapshotBytes', resolved.snapshotBytes, { min: 1, max: 2 ** 31 });
-  // A snapshot with all that is retained fits a frame, and so does a command.
-  const max = Math.floor(transport.frameBytesMax * 0.75);
-  const retainedMax = Math.floor(transport.frameBytesMax / RETAINED_OVERHEAD_BYTES);
-  requireInteger('retainedMax', resolved.retainedMax, { min: 1, max: retainedMax });
+  const max = 2 ** 32;
+  requireInteger('retainedMax', resolved.retainedMax, { min: 1, max });
   requireInteger('commandBytesMax', commandBytesMax, { min: 1, max });
   requireInteger('retainedBytesMax', resolved.retainedBytesMax, { min: commandBytesMax, max });
+  requireFrames(resolved);
   requireInteger('leaseWaitersMax', resolved.leaseWaitersMax, { min: 0, max: 2 ** 20 });
   requireInteger('earlierBoots', resolved.earlierBoots, { min: 0, max: 2 ** 52 });
   requireInteger('pendingMax', resolved.pendingMax, { min: 1, max: 2 ** 20 });

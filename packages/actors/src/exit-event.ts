@@ -32,6 +32,8 @@ export type ExitListener = (
 export interface ExitRecord {
   readonly reason: ExitReason;
   readonly incarnation: number;
+  /** False of a start that did not complete: the next has the same number. */
+  readonly hasRun: boolean;
 }
 
 /**
@@ -51,5 +53,5 @@ export function isSameExit(one: number, other: number): boolean {
 /** What an event says. */
 export function readExit(event: number): ExitRecord {
   const reason = reasonOf(event & REASON_MASK) ?? 'noActor';
-  return { reason, incarnation: event >>> INCARNATION_SHIFT };
+  return { reason, incarnation: event >>> INCARNATION_SHIFT, hasRun: (event & RAN) !== 0 };
 }

@@ -19,9 +19,12 @@ export const FrameKind = Object.freeze({
   reply: 4,
   /** The sender wants to know of the exits of an actor. */
   watch: 5,
-  /** An exit of an actor that the receiver watches; `number` is its incarnation, payload: text. */
+  /**
+   * An exit of an actor that the receiver watches; `number` is its incarnation, `fromLow` 1 if that
+   * start did not complete, payload: text.
+   */
   exit: 6,
-  /** As `exit`, and the actor has ended for good. */
+  /** As `exit`, and the actor has ended for good. It may repeat the last `exit`. */
   end: 7,
   /** Start an actor of behaviour `detail` for the sender's `number`; payload: arguments. */
   spawn: 8,

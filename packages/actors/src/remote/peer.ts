@@ -23,6 +23,8 @@ export interface StandIn extends IdWords {
   isMoving: boolean;
   /** Exit signals that came before the actor was known. */
   exits: number;
+  /** The last that the other node told of the actor, as it counts (exit-event.ts); 0 if none. */
+  lastExit: number;
 }
 
 /** How frames get to a node. */

@@ -6,10 +6,12 @@
  *   and one for each time it was asked for (requests.ts), until it has ended or its node is gone.
  * STAND-IN-2: what happened to the actor happens to its block: each exit, with its incarnation, and
  *   its end, which refuses the mail that waits.
+ * STAND-IN-3: a block that goes from actor to actor counts their starts on, for a monitor takes two
+ *   exits of one number for one.
  */
 import { indexOfId } from '../actor-id.js';
 import { ActorsError } from '../errors.js';
-import { exitEvent } from '../exit-event.js';
+import { exitEvent, isSameExit } from '../exit-event.js';
 import { createFinalEnd, freeArgs } from '../final-end.js';
 import type { FinalEnd } from '../final-end.js';
 import { ActorBlock, StandInHeap } from '../layouts.js';
@@ -70,7 +72,7 @@ export class StandIns {
   adopt(peer: Peer, { low, high }: IdWords): StandIn {
     const index = indexOfId(low);
     const behaviour = this.#thread.behaviourOf(low, high);
-    const unknown = { actor: undefined, isPaused: false, isMoving: false, exits: 0 };
+    const unknown = { actor: undefined, isPaused: false, isMoving: false, exits: 0, lastExit: 0 };
     const standIn = { low, high, index, peer, behaviour, ...unknown };
     this.#byIndex.set(index, standIn);
     // The block's last actor has left its state there.
@@ -111,16 +113,22 @@ export class StandIns {
   /** The actor has ended, and another will be found that the block stands for from then on. */
   unbind(standIn: StandIn, exit: ToldExit): void {
     const { words, relations } = this.#thread;
-    const { index, low, high } = standIn;
+    const { index } = standIn;
     const block = this.#thread.blockOf(index);
+    const isTold = wasTold(standIn, exit);
     this.#forget(standIn);
     standIn.actor = undefined;
     standIn.isPaused = false;
     standIn.isMoving = false;
+    standIn.lastExit = 0;
     Atomics.store(words, block + word.exitReason, reasonNumber(exit.reason));
     this.#await(standIn);
-    const incarnation = words[block + word.incarnation];
-    relations.exits.exited({ low, high }, exitEvent(exit.reason, true, incarnation));
+    // `exited` has counted a start that did not come.
+    if (isTold) Atomics.sub(words, block + word.incarnation, 1);
+    const event = exitEvent(exit.reason, true, words[block + word.incarnation]);
+    if (!isTold) return relations.exits.exited(standIn, event);
+    for (const other of relations.linkedTo(standIn)) relations.sever(standIn, other, event);
+    relations.telling.dropNews(relations.records.head(index), standIn);
   }
 
   /** Keeps its mail where it is until `found`. */
@@ -163,13 +171,17 @@ export class StandIns {
   }
 
   /** An exit of an actor that may start again. Its links hear of it by themselves (BOND-2). */
-  exited({ low, high, index }: StandIn, exit: ToldExit): void {
+  exited(standIn: StandIn, exit: ToldExit): void {
     const { words, relations } = this.#thread;
-    const block = this.#thread.blockOf(index);
-    const { reason, incarnation = words[block + word.incarnation] } = exit;
+    const block = this.#thread.blockOf(standIn.index);
+    const { reason, incarnation: there = 0, hasRun } = exit;
+    const told = eventOf(exit, there);
+    if (isSameExit(standIn.lastExit, told)) return; // WATCH-2 may tell one twice
+    standIn.lastExit = told;
+    const incarnation = Math.max(there, words[block + word.incarnation]);
     Atomics.store(words, block + word.exitReason, reasonNumber(reason));
-    Atomics.store(words, block + word.incarnation, incarnation + 1);
-    relations.exits.exitedForMonitors({ low, high }, exitEvent(reason, true, incarnation));
+    Atomics.store(words, block + word.incarnation, hasRun ? incarnation + 1 : incarnation);
+    relations.exits.exitedForMonitors(standIn, eventOf(exit, incarnation));
   }
 
   /** The actor has ended for good, or there is none. */
@@ -181,8 +193,19 @@ export class StandIns {
     this.#forget(standIn);
     this.#thread.dropped.clear(index);
     const error = text === '' ? undefined : new Error(text);
-    this.#finalEnd(index, reason, error, exitEvent(reason, true, incarnation));
+    // Monitors know an exit again by its start, if that had completed.
+    const event = !exit.hasRun && wasTold(standIn, exit) ? 0 : eventOf(exit, incarnation);
+    this.#finalEnd(index, reason, error, event);
   }
+}
+
+/** True for an end that repeats the actor's last exit. */
+function wasTold({ lastExit }: StandIn, exit: ToldExit): boolean {
+  return exit.incarnation !== undefined && eventOf(exit, exit.incarnation) === lastExit;
+}
+
+function eventOf({ reason, hasRun }: ToldExit, incarnation: number): number {
+  return exitEvent(reason, hasRun, hasRun ? incarnation : incarnation - 1);
 }
 
 /** What `make` gives; undefined if it needs a block and none is free. */

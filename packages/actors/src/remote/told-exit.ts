@@ -9,16 +9,18 @@ export interface ToldExit {
   readonly reason: ExitReason;
   /** Undefined for the present one. */
   readonly incarnation: number | undefined;
+  /** As of an `ExitRecord`. */
+  readonly hasRun: boolean;
   readonly text: string;
 }
 
 /** The end of a stand-in without word of its actor. */
 export function missing(reason: ExitReason, text: string): ToldExit {
-  return { reason, incarnation: undefined, text };
+  return { reason, incarnation: undefined, hasRun: true, text };
 }
 
 /** The exit in a frame. */
-export function exitOf({ number, detail, payload }: Frame): ToldExit {
+export function exitOf({ number, detail, fromLow, payload }: Frame): ToldExit {
   const reason: ExitReason = reasonOf(detail) ?? 'noActor';
-  return { reason, incarnation: number, text: decodeUtf8(payload) };
+  return { reason, incarnation: number, hasRun: fromLow === 0, text: decodeUtf8(payload) };
 }

@@ -8,19 +8,21 @@
  *   the last of several exits is told, and an end as `noActor`.
  */
 import { indexOfId } from '../actor-id.js';
-import type { ExitReason } from '../contract/behaviour.js';
+import type { ExitRecord } from '../exit-event.js';
 import { ActorBlock } from '../layouts.js';
 import { Phase, reasonNumber, reasonOf } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
+import type { Frame } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
 import { ifRoom } from './stand-ins.js';
 
 /** A search for a free monitor reads them all. */
 const RETRY_MS = 100;
+const NO_ACTOR: ExitRecord = Object.freeze({ reason: 'noActor', incarnation: 0, hasRun: true });
 
 /** Makes and ends blocks of the control thread. */
 export interface DeputyBlocks {
@@ -31,8 +33,7 @@ export interface DeputyBlocks {
 interface Watched {
   readonly id: IdWords;
   readonly peers: Set<Peer>;
-  reason: ExitReason;
-  incarnation: number;
+  last: ExitRecord;
 }
 
 /** A watch that has no monitor yet. */
@@ -62,8 +63,7 @@ export class Watches {
   /** A node has a stand-in for an actor. */
   begin(peer: Peer, own: IdWords): void {
     const key = idKey(own.low, own.high);
-    const watched = this.#watched.get(key) ??
-      { id: own, peers: new Set(), reason: 'noActor', incarnation: 0 };
+    const watched = this.#watched.get(key) ?? { id: own, peers: new Set(), last: NO_ACTOR };
     if (watched.peers.has(peer)) return;
     watched.peers.add(peer);
     this.#watched.set(key, watched);
@@ -84,7 +84,7 @@ export class Watches {
     const watched = this.#watched.get(idKey(own.low, own.high));
     if (watched === undefined) return;
     for (const peer of watched.peers) this.#tellNews(peer);
-    for (const peer of watched.peers) this.#tellEnd(peer, own, watched.reason, watched.incarnation);
+    for (const peer of watched.peers) this.#tellEnd(peer, own, watched.last);
   }
 
   /** A node is gone. */
@@ -109,8 +109,8 @@ export class Watches {
     for (let node = relations.takeNews(index); node !== 0;) {
       const next = relations.nextNews(node);
       const news = relations.read(node, peer.deputy);
-      if (news?.hasMore === true) this.#tellExit(peer, news.other, news.reason, news.incarnation);
-      else if (news !== undefined) this.#tell(peer, news.other, news.reason, news.incarnation);
+      if (news?.hasMore === true) this.#tellExit(peer, news.other, news);
+      else if (news !== undefined) this.#tell(peer, news.other, news);
       node = next || relations.takeNews(index);
     }
   }
@@ -137,10 +137,11 @@ export class Watches {
       const exited = this.#lastExited(id);
       const reason = reasonOf(this.#wordOf(id, 'exitReason')) ?? 'noActor';
       if (!this.#thread.isAlive(id.low, id.high)) {
-        if (!hasRoom) this.#tellEnd(peer, id, 'noActor', 0);
+        if (!hasRoom) this.#tellEnd(peer, id, NO_ACTOR);
         continue;
       }
-      if (exited > watch.exited) this.#tell(peer, id, reason, exited);
+      if (exited > watch.exited)
+        this.#tell(peer, id, { reason, incarnation: exited, hasRun: true });
       if (!hasRoom) this.#wait({ ...watch, exited: Math.max(exited, watch.exited) });
     }
   }
@@ -155,25 +156,28 @@ export class Watches {
     return Atomics.load(this.#thread.words, this.#thread.blockOf(low) + ActorBlock.word[name]);
   }
 
-  #tell(peer: Peer, own: IdWords, reason: ExitReason, incarnation: number): void {
-    if (this.#thread.isAlive(own.low, own.high)) this.#tellExit(peer, own, reason, incarnation);
-    else this.#tellEnd(peer, own, reason, incarnation);
+  #tell(peer: Peer, own: IdWords, exit: ExitRecord): void {
+    if (this.#thread.isAlive(own.low, own.high)) this.#tellExit(peer, own, exit);
+    else this.#tellEnd(peer, own, exit);
   }
 
-  #tellExit(peer: Peer, own: IdWords, reason: ExitReason, incarnation: number): void {
+  #tellExit(peer: Peer, own: IdWords, exit: ExitRecord): void {
     const watched = this.#watched.get(idKey(own.low, own.high));
-    if (watched !== undefined) Object.assign(watched, { reason, incarnation });
-    const actor = this.#border.idHere(own);
-    peer.send(FrameKind.exit, { ...actor, number: incarnation, detail: reasonNumber(reason) });
+    if (watched !== undefined) watched.last = exit;
+    peer.send(FrameKind.exit, this.#fieldsOf(own, exit));
   }
 
-  #tellEnd(peer: Peer, own: IdWords, reason: ExitReason, incarnation: number): void {
+  #tellEnd(peer: Peer, own: IdWords, exit: ExitRecord): void {
     const key = idKey(own.low, own.high);
     const peers = this.#watched.get(key)?.peers;
     peers?.delete(peer);
     if (peers?.size === 0) this.#watched.delete(key);
+    peer.send(FrameKind.end, this.#fieldsOf(own, exit));
+  }
+
+  #fieldsOf(own: IdWords, { reason, incarnation, hasRun }: ExitRecord): Partial<Frame> {
     const actor = this.#border.idHere(own);
-    peer.send(FrameKind.end, { ...actor, number: incarnation, detail: reasonNumber(reason) });
+    return { ...actor, number: incarnation, detail: reasonNumber(reason), fromLow: hasRun ? 0 : 1 };
   }
 
   #deputyOf(peer: Peer): IdWords {

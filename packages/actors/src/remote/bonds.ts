@@ -57,16 +57,12 @@ export class Bonds {
     );
     this.#tellExits(standIn, exits);
     const known = this.#known.get(standIn) ?? new Map<number, IdWords>();
-    // The other node has one link for all that stand for its actor here.
-    const others = standIn.peer.standInsOf(standIn.actor).filter((other) => other !== standIn);
     const added = [...linked].filter(([key]) => !known.has(key));
-    if (added.length > 0) for (const other of others) this.#tellExits(other, this.#takeNews(other));
+    if (added.length > 0)
+      for (const other of othersOf(standIn)) this.#tellExits(other, this.#takeNews(other));
     for (const [key, id] of added)
       if (!this.#tell(FrameKind.link, standIn, id, NO_EXIT)) linked.delete(key);
-    for (const [key, id] of known) {
-      const stays = linked.has(key) || others.some((other) => this.#known.get(other)?.has(key));
-      if (!stays) this.#tell(FrameKind.unlink, standIn, id, NO_EXIT);
-    }
+    this.#unlinkBut(standIn, linked);
     if (linked.size > 0) this.#known.set(standIn, linked);
     else this.#known.delete(standIn);
   }
@@ -92,6 +88,20 @@ export class Bonds {
   /** The end of its actor has broken all links of a stand-in. */
   broken(standIn: StandIn): void {
     this.#known.delete(standIn);
+  }
+
+  /** A stand-in goes off an actor that may live on, and its links end for that one too. */
+  leave(standIn: StandIn): void {
+    this.#unlinkBut(standIn, new Map());
+    this.broken(standIn);
+  }
+
+  #unlinkBut(standIn: StandIn, linked: ReadonlyMap<number, IdWords>): void {
+    for (const [key, id] of this.#known.get(standIn) ?? []) {
+      const stays = linked.has(key) ||
+        othersOf(standIn).some((other) => this.#known.get(other)?.has(key));
+      if (!stays) this.#tell(FrameKind.unlink, standIn, id, NO_EXIT);
+    }
   }
 
   #tellExits(standIn: StandIn, exits: readonly News[]): void {
@@ -172,6 +182,12 @@ export class Bonds {
     peer.send(kind, { ...other, fromLow: here.low, fromHigh: here.high, number, detail: exit });
     return true;
   }
+}
+
+/** The other node has one link for all that stand for its actor here. */
+function othersOf(standIn: StandIn): readonly StandIn[] {
+  const { peer, actor } = standIn;
+  return actor === undefined ? [] : peer.standInsOf(actor).filter((other) => other !== standIn);
 }
 
 /** True for a frame after which there is no link. */

@@ -144,7 +144,7 @@ export class Exchange {
       awaited: (own) => this.#incoming.waitingFor(own),
       watch: (actor) => this.#watches.begin(this.#peers.self, actor),
       unbind: (standIn, exit) => {
-        this.#bonds.broken(standIn);
+        this.#bonds.leave(standIn);
         this.#standIns.unbind(standIn, exit);
       },
       end: (standIn, exit) => this.#end(standIn, exit),

@@ -332,3 +332,15 @@ test('HAND-ON-2: handed on before and after it was found, an actor takes one blo
     expect(systemStats(c.main).actors.used).toBe(2);
   }
 });
+
+test('BOND-4: a link to a name ends on both nodes when the name is taken away', async () => {
+  const nodes = cluster('a', 'b');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const tally = b.spawn(0, Tally);
+  await settled(nodes, b.registerInCluster('tally', tally));
+  const keeper = a.spawn(0, Keeper);
+  keeper.tell.link({ tally: a.actorInCluster('tally', Tally) });
+  await nodes.settle();
+  await settled(nodes, b.unregisterInCluster('tally'));
+  expect([keeper.alive, tally.alive]).toEqual([false, true]);
+});

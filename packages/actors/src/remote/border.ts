@@ -163,8 +163,8 @@ export class Border {
     return entered;
   }
 
-  /** An actor that another node names, as it is here. */
-  enterRef(peer: Peer, actor: IdWords, behaviour: number): IdWords {
+  /** An actor that another node names, or a frame that came back, as it is here. */
+  enterRef(peer: Peer | undefined, actor: IdWords, behaviour: number): IdWords {
     this.#peer = peer;
     return this.#entering(actor, behaviour);
   }

@@ -344,3 +344,18 @@ test('BOND-4: a link to a name ends on both nodes when the name is taken away', 
   await settled(nodes, b.unregisterInCluster('tally'));
   expect([keeper.alive, tally.alive]).toEqual([false, true]);
 });
+
+test('LETTER-1: mail that went through a name of a third node comes back that way', async () => {
+  const nodes = steppedCluster(['a', 'b', 'c'], { behaviours: [Tally, Crier], workers: 1 });
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  b.main.names.register('tally', b.spawnOn('c', Tally));
+  const tally = a.actorOn('b', 'tally', Tally);
+  const crier = a.spawn(0, Crier);
+  await nodes.settle();
+  nodes.change('c', 'suspect');
+  crier.tell.cry([tally]);
+  await nodes.settle();
+  nodes.change('c', 'gone');
+  await nodes.settle();
+  expect(await settled(nodes, crier.ask.back())).toBe(1);
+});

@@ -28,6 +28,7 @@ import type { Frame } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import type { Shapes } from './shapes.js';
+import { ifRoom } from './stand-ins.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const {
@@ -141,8 +142,8 @@ export class Letters {
     const index = detail & MESSAGE_MASK;
     const carried = this.#carried(standIn.behaviour, index, detail);
     const payload = this.#cargo.enter(undefined, carried, frame);
-    const sender = this.#border.ownOf({ low: frame.fromLow, high: frame.fromHigh });
-    if (sender === undefined || !thread.isAlive(sender.low, sender.high)) {
+    const sender = this.#senderIn(frame);
+    if (sender.low === 0 || !thread.isAlive(sender.low, sender.high)) {
       const header = detail & LETTER_BITS;
       const slot = this.#write({ from: NOBODY, header, index: 0, receiver: 0, payload }, cause);
       this.#address(slot, standIn);
@@ -156,6 +157,12 @@ export class Letters {
     thread.letters.end(slot, cause);
     thread.mail.notices.enter(indexOfId(sender.low));
     postLetter(thread, slot, sender);
+  }
+
+  /** Of a frame of this node's: an actor here, or the stand-in of one whose mail was passed on. */
+  #senderIn({ number, fromLow: low, fromHigh: high }: Frame): IdWords {
+    if (number === 0 || !this.#thread.directory.returns(number - 1)) return NOBODY;
+    return ifRoom(() => this.#border.enterRef(undefined, { low, high }, number - 1)) ?? NOBODY;
   }
 
   #address(slot: number, { low, high }: IdWords): void {

@@ -236,3 +236,21 @@ test('CLUSTER-NAME-3: a name that is taken away without its lease is nobody\'s',
   await settled(nodes, a.registerInCluster('total', a.spawn(0, Counter, { count: 2 })));
   expect(await settled(nodes, asked)).toBe(2);
 });
+
+test('CLUSTER-NAME-3: one that ends without the lease keeps no other from its name', async () => {
+  const nodes = cluster('a', 'b');
+  const a = nodes.system('a');
+  const first = a.spawn(0, Counter);
+  await settled(nodes, a.registerInCluster('total', first));
+  nodes.change('a', 'suspect');
+  await pass(nodes, 2_000, 500);
+  a.exit(first, 'normal');
+  await nodes.settle();
+  const registered = a.registerInCluster('total', a.spawn(0, Counter, { count: 2 }));
+  registered.catch(() => undefined);
+  await nodes.settle();
+  nodes.change('a', 'alive');
+  await settled(nodes, registered);
+  const total = nodes.system('b').actorInCluster('total', Counter);
+  expect(await settled(nodes, total.ask.get())).toBe(2);
+});

@@ -44,8 +44,7 @@ export class ClusterNames {
    */
   async register(name: string, actor: IdWords): Promise<void> {
     const { thread, standIns } = this.#parts;
-    if (!thread.isAlive(actor.low, actor.high))
-      throw new ActorsError('ACTORS_EXITED', `an actor that has ended gets no name ${name}`);
+    if (!thread.isAlive(actor.low, actor.high)) throw endedError(name);
     if (standIns.at(indexOfId(actor.low)) !== undefined) {
       const text = `the name ${name} is for an actor of another node, which has to register it`;
       throw new ActorsError('ACTORS_OPTION_INVALID', text);
@@ -68,6 +67,10 @@ export class ClusterNames {
   get tenancies(): readonly Tenancy[] {
     return [...this.#claims.values()].map(({ tenancy }) => tenancy);
   }
+}
+
+function endedError(name: string): ActorsError {
+  return new ActorsError('ACTORS_EXITED', `an actor that has ended gets no name ${name}`);
 }
 
 /** Of one name: an actor's that has it or is to get it, or nobody's any more, until it is held. */
@@ -114,7 +117,10 @@ class NameClaim implements Tenant {
   look(): void {
     const { thread, whereabouts } = this.#parts;
     const actor = this.#actor;
-    if (actor !== undefined && !thread.isAlive(actor.low, actor.high)) whereabouts.ended(actor);
+    if (actor === undefined || thread.isAlive(actor.low, actor.high)) return;
+    whereabouts.ended(actor);
+    // Without the lease it was not announced.
+    this.#fail(endedError(this.#name));
   }
 
   unregister(): void {

@@ -254,3 +254,19 @@ test('CLUSTER-NAME-3: one that ends without the lease keeps no other from its na
   const total = nodes.system('b').actorInCluster('total', Counter);
   expect(await settled(nodes, total.ask.get())).toBe(2);
 });
+
+test('WHEREABOUTS-3: who was refused for its behaviour waits for the next actor anew', async () => {
+  const nodes = cluster('a', 'b');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const first = b.spawn(0, Other);
+  await settled(nodes, b.registerInCluster('total', first));
+  await expect(settled(nodes, a.actorInCluster('total', Counter).ask.get()))
+    .rejects.toThrow('behaves in another way');
+  b.exit(first, 'normal');
+  await nodes.settle();
+  const waiting = a.actorInCluster('total', Counter).ask.get();
+  waiting.catch(() => undefined);
+  await nodes.settle();
+  await settled(nodes, b.registerInCluster('total', b.spawn(0, Counter, { count: 2 })));
+  expect(await settled(nodes, waiting)).toBe(2);
+});

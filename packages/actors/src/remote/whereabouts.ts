@@ -280,6 +280,9 @@ export class Whereabouts {
   #unfollow(standIn: StandIn): void {
     const name = this.#byStandIn.get(standIn) ?? '';
     this.#byStandIn.delete(standIn);
-    this.#followed.get(name)?.standIns.delete(standIn);
+    const standIns = this.#followed.get(name)?.standIns;
+    standIns?.delete(standIn);
+    // Nobody would hear of the end of its last actor.
+    if (standIns?.size === 0) this.#followed.delete(name);
   }
 }

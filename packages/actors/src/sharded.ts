@@ -60,6 +60,10 @@ export function shardedOn<B extends KeyedBehaviour>(
 }
 
 function checkKey(type: string, key: string): void {
+  if (typeof key !== 'string') {
+    const text = `a key of ${type} is ${String(key)}; it must be a text`;
+    throw new ActorsError('ACTORS_NAME_INVALID', text);
+  }
   const bytes = new TextEncoder().encode(key).length;
   // Half of a surrogate pair has no encoding of its own, so different keys would become one.
   if (bytes > 0 && bytes <= KEY_BYTES_MAX && !/\p{Surrogate}/u.test(key)) return;

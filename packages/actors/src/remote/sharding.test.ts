@@ -362,6 +362,8 @@ test('what is no type or no key is refused', async () => {
   expect(() => system.sharded('', Account)).toThrow('it must take 1 to 64');
   for (const key of ['', 'x'.repeat(257), '\ud800'])
     expect(() => accounts.of(key)).toThrow('it must take 1 to 256, and be well-formed Unicode');
+  for (const key of [42, null])
+    expect(() => accounts.of(key as never)).toThrow(`is ${key}; it must be a text`);
   expect(accounts.of('x'.repeat(256)).alive).toBe(true);
 });
 

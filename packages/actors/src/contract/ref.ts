@@ -37,9 +37,15 @@ export interface ActorRef<P = unknown> {
   readonly id: ActorId;
   /** False once the actor has ended for good. */
   readonly alive: boolean;
-  /** True between a completed start and the next exit; false while a supervisor backs off. */
+  /**
+   * True between a completed start and the next exit; false while a supervisor backs off. Of an
+   * actor on another node: true from when it is found until it has ended there.
+   */
   readonly running: boolean;
-  /** Counts the actor's starts, from 1; 0 before the first has completed. */
+  /**
+   * Counts the actor's starts, from 1; 0 before the first has completed. Of an actor on another
+   * node it is 1 when that is found, and the number of the next start after each exit.
+   */
   readonly incarnation: number;
   /** Name of the actor's behaviour. */
   readonly behaviour: string;

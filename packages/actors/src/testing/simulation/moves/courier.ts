@@ -1,12 +1,14 @@
 /** Sends numbered messages through the references that it is given (MAIL-1, -2). */
+import { Buffer } from 'node:buffer';
 import { actor } from '../../../behaviour.js';
-import type { BufferAllocator } from '../../../contract/buffers.js';
+import type { BufferAllocator, OwnedBuffer } from '../../../contract/buffers.js';
 import type { ActorRef } from '../../../contract/ref.js';
 import { ActorsError } from '../../../errors.js';
 import { value } from '../../../kinds.js';
 import type { Numbered } from './mail-ledger.js';
 import type { Resident } from './resident.js';
 import { watchOf } from './watch.js';
+import type { Watch } from './watch.js';
 
 interface Errand {
   readonly place: string;
@@ -17,6 +19,10 @@ interface Errand {
   readonly times: number;
   /** Goes with some of the messages. */
   readonly other: ActorRef;
+}
+
+interface Carried extends Numbered {
+  readonly bytes: OwnedBuffer;
 }
 
 /** Of so many messages one has a buffer and one a reference. */
@@ -43,15 +49,31 @@ export const Courier = actor(import.meta.url, 'Courier', {
     },
   },
   // All that a courier tells is numbered.
-  returned: (self, { payload, cause }) => watchOf(self).mail.returned(payload as Numbered, cause),
+  returned: (self, { message, payload, cause }): void => {
+    const watch = watchOf(self);
+    if (message === 'carry') checkBytes(watch, payload as Carried);
+    watch.mail.returned(payload as Numbered, cause);
+  },
 });
 
-function tell(self: BufferAllocator, { to, other }: Errand, next: Numbered): void {
+/** Its buffer is as long as it was sent, and every byte is the lowest of the number. */
+export function checkBytes({ violate }: Watch, { line, number, bytes }: Carried): void {
+  const isWhole = bytes.read((all) => Buffer.alloc(bytesOf(number), number % 256).equals(all));
+  if (!isWhole) violate(`line ${line}: the bytes of ${number} have changed`);
+}
+
+function bytesOf(number: number): number {
+  return BUFFER_BYTES[number % (2 * KINDS) < KINDS ? 0 : 1];
+}
+
+function tell(
+  self: BufferAllocator & { readonly ref: ActorRef }, { to, other }: Errand, next: Numbered,
+): void {
   const { number } = next;
-  if (number % KINDS === 1) to.tell.show({ ...next, other });
+  if (number % KINDS === 1) to.tell.show({ ...next, other, sender: self.ref });
   else if (number % KINDS !== 2) to.tell.take(next);
   else {
-    const bytes = self.allocate(BUFFER_BYTES[number % (2 * KINDS) < KINDS ? 0 : 1]);
+    const bytes = self.allocate(bytesOf(number));
     try {
       bytes.write((all) => all.fill(number % 256));
       to.tell.carry({ ...next, bytes });

@@ -39,6 +39,17 @@ test('MAIL-2: what came back as waiting is not handled', () => {
   expect(parts.told).toEqual(['a to key: 0 was waiting, and then handled']);
 });
 
+test('MAIL-3: a sender that does not arrive is found, unless a node is lost', () => {
+  const mail = new MailLedger(scene());
+  const line = mail.open('a', 'key', 'a to key');
+  mail.send(line, () => undefined);
+  mail.lostSender({ line, number: 0 });
+  mail.handled({ line, number: 0 }, { place: 'key', process: 'b', epoch: 1, number: 1 });
+  expect(mail.missing()).toBe('a to key: 0 came without its sender');
+  mail.ended('c', false);
+  expect(mail.missing()).toBeUndefined();
+});
+
 test('BONDS-1, BONDS-2: an end that is told early, twice, by half or never is found', () => {
   const parts = scene();
   const bonds = new BondLedger(parts);

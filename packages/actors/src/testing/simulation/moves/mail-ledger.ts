@@ -6,6 +6,7 @@
  *   them. Of the name that holds for each actor that had it.
  * MAIL-2 (ACTORS-W4): each is handled or comes back, as PAIRS-2 has it, unless a node was lost
  *   after it was sent. One that leaves a sound cluster loses mail for the name alone.
+ * MAIL-3 (BORDER-5): with the same exceptions, a reference to its sender arrives as one.
  */
 import type { DeadLetterCause } from '../../../contract/inspection.js';
 import { mayFollow } from '../pair-ledger.js';
@@ -21,6 +22,8 @@ interface Line {
   readonly fates: (Fate | undefined)[];
   /** Those that must still have one. */
   readonly owed: Set<number>;
+  /** One that was owed, and came without its sender. */
+  senderless?: number | undefined;
   /** The last that was handled, and by which start. */
   last: number;
   life: number;
@@ -67,6 +70,12 @@ export class MailLedger {
     this.#close(known, number, 'handled');
   }
 
+  /** Before `handled`. It may be a while until the loss of a node excuses it. */
+  lostSender({ line, number }: Numbered): void {
+    const known = this.#at(line);
+    if (known.owed.has(number)) known.senderless = number;
+  }
+
   returned({ line, number }: Numbered, cause: DeadLetterCause): void {
     this.#parts.note(`${line} has ${number} back: ${cause}`);
     this.counts.returned += 1;
@@ -75,12 +84,17 @@ export class MailLedger {
 
   /** A process is no more. @param isOrderly it has left while nothing failed */
   ended(process: string, isOrderly: boolean): void {
-    for (const line of this.#lines)
-      if (!isOrderly || line.process === process || line.place === NAME) line.owed.clear();
+    for (const line of this.#lines) {
+      if (isOrderly && line.process !== process && line.place !== NAME) continue;
+      line.owed.clear();
+      line.senderless = undefined;
+    }
   }
 
   /** What is not accounted for, or undefined. */
   missing(): string | undefined {
+    const bare = this.#lines.find(({ senderless }) => senderless !== undefined);
+    if (bare !== undefined) return `${bare.text}: ${bare.senderless} came without its sender`;
     const line = this.#lines.find(({ owed }) => owed.size > 0);
     return line && `${line.text}: ${[...line.owed].join(', ')} neither handled nor returned`;
   }

@@ -1,8 +1,8 @@
 /** The actor of a key, of a path in the tree, or of the name: it tells a watch of each turn. */
-import { Buffer } from 'node:buffer';
 import { actor } from '../../../behaviour.js';
 import type { Self } from '../../../contract/behaviour.js';
 import { buffer, ref, reply, u32 } from '../../../kinds.js';
+import { checkBytes } from './courier.js';
 import type { Numbered } from './mail-ledger.js';
 import type { Life } from './place-turns.js';
 import { watchOf } from './watch.js';
@@ -16,10 +16,9 @@ export const Resident = actor(import.meta.url, 'Resident', {
   },
   messages: {
     take: numbered,
-    /** Every byte is the lowest of the number. */
     carry: { ...numbered, bytes: buffer },
     /** The other may have ended, and its node too. */
-    show: { ...numbered, other: ref() },
+    show: { ...numbered, other: ref(), sender: ref() },
     who: reply(u32),
     quit: {},
     fail: {},
@@ -27,14 +26,13 @@ export const Resident = actor(import.meta.url, 'Resident', {
   receive: {
     take: (self, message) => take(self, message),
     carry: (self, message) => {
-      const { line, number, bytes } = message;
-      const isWhole = bytes.read((all) => Buffer.alloc(all.length, number % 256).equals(all));
-      if (!isWhole) watchOf(self).violate(`line ${line}: the bytes of ${number} have changed`);
+      checkBytes(watchOf(self), message);
       take(self, message);
     },
     show: (self, message) => {
-      const { line, number, other } = message;
+      const { line, number, other, sender } = message;
       if (!other) watchOf(self).violate(`line ${line}: ${number} has lost its reference`);
+      if (sender?.behaviour !== 'Courier') watchOf(self).mail.lostSender(message);
       take(self, message);
     },
     who: (self, message) => {

@@ -137,7 +137,7 @@ void attention(const AttentionTask& task) {
       constexpr int kRows = decltype(count)::value;
       const Seen seen = head.seenFrom(first);
       const int64_t most = seen.of(kRows - 1);
-      if (polling.stopsAfter(2 * kRows * most * shape.size)) return;
+      if (polling.stopsAfter(2 * kRows * most * (shape.size + 1))) return;
       scoreRows<kRows>(head, task.qkv, keys, first, scores);
       eachQuad<kRows>([&](int r, auto quad) {
         prefetchTokens(head, task.qkv, 3, first + r, quad.value);

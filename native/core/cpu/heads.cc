@@ -70,8 +70,9 @@ void runAttentionGradient(Engine& engine, const Op& op, const Piece& piece) {
 }  // namespace
 
 int64_t attentionScratch(const DecodedProgram& program, const Op& op) {
-  const Value& qkv = operand(program, op, op.kind == OpKind::attention ? 0 : 1);
-  return qkv.elements == 0 ? 0 : shapeOf(program, op).scratchFloats();
+  // Heads of no numbers still have scores, and `logSum` is made of them.
+  const Value& written = operand(program, op, op.kind == OpKind::attention ? 3 : 5);
+  return written.elements == 0 ? 0 : shapeOf(program, op).scratchFloats();
 }
 
 const Operation kAttentionOperation{loadAttention, runAttention};

@@ -131,9 +131,30 @@ void emptyRows() {
   }
 }
 
+// Heads of no numbers still have scores, of which more are held here than packing buffers take.
+void emptyHeads() {
+  constexpr int32_t kTokens = 1 << 18;
+  static int64_t needed = 0;
+  KernelTable asking = kScalarKernels;
+  asking.attention = [](const AttentionTask& task) { needed = task.shape.scratchFloats(); };
+  const Level level{"asking", &asking};
+  std::vector<float> sums(kTokens);
+  ProgramWords p;
+  p.value({1, kTokens, 0}, 0, 0);
+  p.value({1, kTokens, 0}, 0, 0);
+  p.value({1, 1, kTokens}, 1, 0);
+  p.op(OpKind::attention, {0, -1, 1, 2, 1, 0, 0});
+  ProgramFixture f;
+  f.engine.level = &level;
+  f.engine.arenas.arenas[1] = {reinterpret_cast<char*>(sums.data()), kTokens * sizeof(float)};
+  CHECK(f.runWords(p.words()) == Outcome::done);
+  CHECK(needed > 0 && Workspace::liveBytes() >= static_cast<uint64_t>(needed) * sizeof(float));
+}
+
 }  // namespace
 
 int main() {
+  emptyHeads();
   emptyRows();
   wholeProgram();
   labels();

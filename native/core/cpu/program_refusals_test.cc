@@ -301,6 +301,9 @@ void views() {
   refuses(oneView(0, -2, 1), "operation 0 (view): size -2 and stride 1 of axis 1");
   refuses(oneView(0, 2, INT32_MIN),
           "operation 0 (view): size 2 and stride -2147483648 of axis 1");
+  refuses(oneOp(OpKind::viewGradient, {{2, 0}, {2, 3}},
+                {0, 1, 0, 0, INT32_MAX, INT32_MAX, INT32_MAX, 1, 1, 1, 0, 0, 0, 0, 0, 0, 0}),
+          "operation 0 (viewGradient): size 2147483647 and stride 0 of axis 1");
   refuses(oneView(-1, 2, 1), "operation 0 (view): elements -1 to 8 of 12");
   refuses(oneView(3, 2, 1), "operation 0 (view): elements 3 to 12 of 12");
   refuses(oneView(0, 2, -1), "operation 0 (view): elements -1 to 8 of 12");

@@ -256,14 +256,16 @@ bool ShapeCheck::viewShapes() {
   }
   const View& view = program_.views[op_.viewAt];
   constexpr auto kMost = static_cast<int64_t>(kMaxElements);
-  int64_t count = 1, first = view.offset, last = view.offset;
+  // In `extent` a size of 0 counts as 1, as for values.
+  int64_t count = 1, extent = 1, first = view.offset, last = view.offset;
   for (int axis = 0; axis < kMaxViewAxes; axis++) {
     const int64_t size = view.sizes[axis], stride = view.strides[axis];
-    if (size < 0 || stride < -kMost || stride > kMost || count * size > kMost) {
+    if (size < 0 || stride < -kMost || stride > kMost || extent * size > kMost) {
       return refusal_.because("size %lld and stride %lld of axis %d", static_cast<long long>(size),
                               static_cast<long long>(stride), axis);
     }
     count *= size;
+    if (size > 0) extent *= size;
     (stride < 0 ? first : last) += (size - 1) * stride;
   }
   if (static_cast<uint64_t>(count) * whole.sizes[0] != at(viewed).elements) {

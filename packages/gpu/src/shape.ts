@@ -33,6 +33,11 @@ export function elementCount(shape: Shape): number {
   return count;
 }
 
+/** What MAX_ELEMENTS bounds. */
+export function extentOf(shape: Shape): number {
+  return shape.reduce((count, size) => count * Math.max(size, 1), 1);
+}
+
 /** Bytes of a tensor without padding. */
 export function byteLength(shape: Shape, dtype: DType): number {
   return elementCount(shape) * ELEMENT_BYTES[dtype];
@@ -74,7 +79,7 @@ export function checkShape(shape: Shape, what: string): void {
       `${what}: shape ${formatShape(shape)} has size ${size}, sizes are integers from 0`,
     );
   }
-  if (shape.reduce((count, size) => count * Math.max(size, 1), 1) > MAX_ELEMENTS) {
+  if (extentOf(shape) > MAX_ELEMENTS) {
     const how = shape.includes(0) ? ', a size of 0 counting as 1' : '';
     throw new GpuError(
       'GPU_SHAPE_MISMATCH',

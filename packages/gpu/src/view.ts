@@ -1,5 +1,5 @@
 import type { Shape } from './contract.js';
-import { elementCount, formatShape, MAX_ELEMENTS, MAX_RANK } from './shape.js';
+import { elementCount, extentOf, formatShape, MAX_ELEMENTS, MAX_RANK } from './shape.js';
 
 /** Elements of one sample in another order: index i, below the sizes, is offset + Σ i · strides. */
 export interface View {
@@ -33,8 +33,9 @@ export function checkView(view: View, whole: Shape, fail: (message: string) => n
     fail(`${sizes.length} sizes and ${strides.length} strides, they are as many and below ` +
       `${MAX_RANK}`);
   }
-  if (!sizes.every(isSize) || elementCount(sizes) > MAX_ELEMENTS) {
-    fail(`sizes ${formatShape(sizes)} are no integers from 0 of at most ${MAX_ELEMENTS} elements`);
+  if (!sizes.every(isSize) || extentOf(sizes) > MAX_ELEMENTS) {
+    fail(`sizes ${formatShape(sizes)} are no integers from 0 of at most ${MAX_ELEMENTS} ` +
+      'elements, a size of 0 counting as 1');
   }
   if (![offset, ...strides].every(isStride)) {
     fail(`offset ${offset} and strides ${formatShape(strides)} are no integers up to ` +

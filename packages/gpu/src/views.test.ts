@@ -151,6 +151,14 @@ test.each<[string, Build, string]>([
     'view of (2, 2, 3): offset 0 and strides (0.5) are no integers up to 1073741823',
   ],
   [
+    'a view of too many empty rows',
+    (tape) => tape.viewGradient(
+      tape.input([2, 0]), { offset: 0, sizes: [2 ** 40, 0], strides: [0, 0] }, [6],
+    ),
+    'viewGradient in (6): sizes (1099511627776, 0) are no integers from 0 of at most ' +
+      '1073741823 elements, a size of 0 counting as 1; it was given (2, 0)',
+  ],
+  [
     'a gradient that does not fit',
     (tape, a) => tape.viewGradient(a, { offset: 0, sizes: [5], strides: [1] }, [6]),
     'viewGradient: a view of (5) elements in (2, 3); it was given (2, 2, 3)',

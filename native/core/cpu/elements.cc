@@ -13,11 +13,10 @@ constexpr int64_t kChunk = 4096;
 int64_t chunksOf(int64_t elements) { return (elements + kChunk - 1) / kChunk; }
 
 Load loadMap(const Engine& engine, const Op& op) {
-  uint64_t most = 0;
-  for (int32_t i = 0; i < op.inputs + op.outs; i++) {
-    most = std::max(most, operand(engine.program, op, i).elements);
-  }
-  const auto elements = static_cast<double>(most);
+  // Where every out is one number for each row, no value need have all the elements.
+  const Value& out = operand(engine.program, op, op.inputs);
+  const int64_t length = op.passes > 0 ? mapRowLength(engine.program, op) : out.columns();
+  const auto elements = static_cast<double>(out.rows() * std::max<int64_t>(length, 1));
   const auto effort = static_cast<double>(mapEffort(engine.program, op));
   return {0.3 * elements * effort, static_cast<int64_t>(elements) / kChunk + 1, false};
 }

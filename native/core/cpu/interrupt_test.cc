@@ -114,9 +114,38 @@ void piecesOfMaps() {
   }
 }
 
+// An engine that has read a program of one operation, and whose interrupt is raised.
+struct Decoded {
+  Decoded(const ProgramWords& program, size_t floats) : memory(floats) {
+    engine.arenas.arenas[0] = {reinterpret_cast<char*>(memory.data()), floats * sizeof(float)};
+    const std::vector<int32_t> words = program.words();
+    Message message;
+    CHECK(decode(words.data(), words.size(), engine.arenas, &engine.program, &message));
+  }
+
+  const Op& op() const { return engine.program.ops[0]; }
+  uint32_t pieces() const { return pieceCount(operationOf(op().kind).load(engine, op()), 1); }
+
+  std::vector<float> memory;
+  Engine engine{{[](void*) { return true; }, nullptr}};
+};
+
+// The sums over j of x_i - y_j: no value has as many elements as the map computes.
+void piecesOfPairs() {
+  constexpr int32_t kCount = 1 << 14;
+  ProgramWords p;
+  p.value({kCount, 1}, 0, 0);
+  p.value({kCount}, 0, 4 * kCount);
+  p.value({kCount, 1}, 0, 8 * kCount);
+  p.op(OpKind::map,
+       {2, 1, 0, 1, 2, 2, 1, 0, 1, 2, 3, 3, 0, 1, 0, 0, 1, 0, 15, 2, 3, 0, 0, 0, 1, 0});
+  CHECK(kCount * kCount / Decoded(p, 3 * kCount).pieces() <= 1u << 20);
+}
+
 }  // namespace
 
 int main() {
+  piecesOfPairs();
   piecesOfMaps();
   interruptions();
   CHECK(Workspace::liveBytes() == 0);

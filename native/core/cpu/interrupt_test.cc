@@ -142,10 +142,22 @@ void piecesOfPairs() {
   CHECK(kCount * kCount / Decoded(p, 3 * kCount).pieces() <= 1u << 20);
 }
 
+// A product takes 100 ns however small it is.
+void piecesOfSmallProducts() {
+  constexpr int32_t kCount = 1 << 17;
+  constexpr uint32_t kInTwoMilliseconds = 20000;
+  ProgramWords p;
+  p.value({kCount, 2, 2}, 0, 0);
+  p.value({kCount, 2, 2}, 0, 16 * kCount);
+  p.op(OpKind::batchMatmul, {0, 0, 1, 0});
+  CHECK(kCount / Decoded(p, 8 * kCount).pieces() <= kInTwoMilliseconds);
+}
+
 }  // namespace
 
 int main() {
   piecesOfPairs();
+  piecesOfSmallProducts();
   piecesOfMaps();
   interruptions();
   CHECK(Workspace::liveBytes() == 0);

@@ -8,6 +8,9 @@ namespace {
 
 static_assert(kBlockColumns % kPanelColumns == 0, "a part of a packed factor is whole panels");
 
+// Nanoseconds that a product of any size takes.
+constexpr double kLeastProductWork = 100;
+
 void runProduct(const KernelTable& kernels, const MatmulTask& task) { kernels.matmul(task); }
 
 void runProduct(const KernelTable& kernels, const Bf16MatmulTask& task) {
@@ -151,8 +154,8 @@ struct Batch {
 
 Load loadBatchMatmul(const Engine& engine, const Op& op) {
   const Batch batch(engine, op);
-  const double work = static_cast<double>(batch.count) * productWork(batch.m, batch.n, batch.k);
-  return productLoad(batch.count, batch.m, batch.n, work);
+  const double each = kLeastProductWork + productWork(batch.m, batch.n, batch.k);
+  return productLoad(batch.count, batch.m, batch.n, static_cast<double>(batch.count) * each);
 }
 
 void runBatchMatmul(Engine& engine, const Op& op, const Piece& piece) {

@@ -182,6 +182,7 @@ void FilterGradient::sum(const Block& block, float* out, int64_t stride) {
   for (int64_t shard = 0; shard < op_.shards; shard++) {
     int at = __builtin_popcountll(static_cast<uint64_t>(shard));
     chain(shard, block, entry(at), strideOf(at));
+    if (engine_.lanes.stopped(lane_)) return;
     for (int64_t left = shard; left % 2 == 1; left /= 2, at--) {
       for (int64_t i = 0; i < rows; i++) {
         float* to = entry(at - 1) + i * strideOf(at - 1);

@@ -153,11 +153,40 @@ void piecesOfSmallProducts() {
   CHECK(kCount / Decoded(p, 8 * kCount).pieces() <= kInTwoMilliseconds);
 }
 
+// The sum ends with the memory. Its last element is a signalling NaN, which no addition keeps.
+void leavesSum(const ProgramWords& program, size_t floats) {
+  constexpr uint32_t kUntouched = 0x7f800001;
+  Decoded decoded(program, floats);
+  Engine& engine = decoded.engine;
+  const int64_t beside = convolutionScratch(engine.program, decoded.op());
+  CHECK(engine.workspace.reserve(*engine.level->kernels, 0, 1, beside));
+  memcpy(&decoded.memory.back(), &kUntouched, sizeof kUntouched);
+  operationOf(decoded.op().kind).run(engine, decoded.op(), {0, 1, 0});
+  CHECK(memcmp(&decoded.memory.back(), &kUntouched, sizeof kUntouched) == 0);
+}
+
+// Interrupted sums over shards do not go on to pack, add and copy their other blocks.
+void sumsOfShards() {
+  ProgramWords product;
+  product.value({256, 2048}, 0, 0);
+  product.value({256, 32}, 0, 0);
+  product.value({2048, 32}, 0, 4 * 256 * 2048);
+  product.op(OpKind::shardMatmul, {0, 1, 2, 1, 3, 0, 128, 256});
+  leavesSum(product, (256 + 32) * 2048);
+  ProgramWords windows;
+  windows.value({2, 1, 1, 512}, 0, 0);
+  windows.value({2, 1, 1, 4}, 0, 0);
+  windows.value({512, 4}, 0, 4 * 2 * 512);
+  windows.op(OpKind::shardConv2d, {0, 1, 2, 1, 1, 1, 1, 1, 0, 0, 3, 0, 1, 2});
+  leavesSum(windows, (2 + 4) * 512);
+}
+
 }  // namespace
 
 int main() {
   piecesOfPairs();
   piecesOfSmallProducts();
+  sumsOfShards();
   piecesOfMaps();
   interruptions();
   CHECK(Workspace::liveBytes() == 0);

@@ -179,6 +179,7 @@ void shardMatmul(const ShardMatmulTask& given) {
         eachDepth(sum, block, shard, packBlockA);
       }
       for (int64_t j = 0; j < block.columns; j += kTileColumns) sumPanel(sum, block, j);
+      if (sum.polling.stopped) return;
     }
   }
 }

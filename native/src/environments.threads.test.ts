@@ -1,6 +1,7 @@
 import { native, tryNative } from '@ganglion/native';
 import { readFileSync } from 'node:fs';
 import { once } from 'node:events';
+import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { beforeEach, describe, expect, test } from 'vitest';
@@ -113,6 +114,15 @@ describe('pinThread', () => {
     const exit = once(worker, 'exit');
     expect((await answerOf(worker)).cpus).toBe(String(cpu));
     expect(allowedCpus()).toBe(before);
+    await exit;
+  });
+
+  test('a worker that is bound may have helpers on the other CPUs', async ({ skip }) => {
+    skip(availableParallelism() < 2, 'this machine has one CPU');
+    const cpu = Number(allowedCpus().split(/[-,]/)[0]);
+    const worker = start({ kind: 'multiply', memory: inputs(), level: 'scalar', cpu, threads: 2 });
+    const exit = once(worker, 'exit');
+    expect((await answerOf(worker)).cpus).toBe(String(cpu));
     await exit;
   });
 });

@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os';
+import { isMainThread } from 'node:worker_threads';
 
 import type { DeviceDriver } from './device.js';
 import { NativeError } from './errors.js';
@@ -127,8 +128,12 @@ export function tryNative(): NativeModule | NativeError {
   }
 }
 
+/** A thread that is bound counts one. */
+const CPUS_BEFORE_PINNING = availableParallelism();
+
 function checkThreads(threads: number, oversubscribe: boolean): void {
-  const cpus = availableParallelism();
+  // Helpers run on the CPUs of the main thread, wherever their caller is bound (core/thread/pin.h).
+  const cpus = isMainThread ? availableParallelism() : CPUS_BEFORE_PINNING;
   if (oversubscribe || !(threads > cpus)) return;
   const message = `${threads} threads are more than the ${cpus} CPUs of this machine: ` +
     'oversubscribe allows it';

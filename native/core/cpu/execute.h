@@ -26,8 +26,8 @@ struct Engine {
 };
 
 // After `interrupted` what was to be written is anything. On anything else but `done` nothing was
-// written and `message` has the reason. Labels that an argmax of
-// the same program writes are in range by its columns; all others are read before anything runs.
+// written and `message` has the reason. Only labels that the program itself writes are judged
+// later, just before the operation that reads them: those before it have run then.
 Outcome run(Engine* engine, const int32_t* words, uint64_t length, Message* message);
 
 }  // namespace ganglion::cpu

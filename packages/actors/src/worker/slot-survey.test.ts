@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import { DyingWorker, FAR, NEAR } from '../fixtures/dying-worker.js';
-import { f64, reply, u32 } from '../kinds.js';
+import { f64, reply, u32, value } from '../kinds.js';
+import { ThreadBlock } from '../layouts.js';
 import type { Scheduler } from './scheduler.js';
+import { SlotSurvey } from './slot-survey.js';
 
 const Sleeper = actor(import.meta.url, 'Sleeper', {
   state: { timer: f64, rings: u32 },
@@ -42,4 +44,36 @@ test.each([
   expect([stage.deaths, await rings, sleeper.incarnation]).toEqual([1, 0, 1]);
   const { slots } = stage.memory;
   for (let slot = 1; slot <= slots.count; slot++) expect(slots.isTaken(slot)).toBe(false);
+});
+
+const Reader = actor(import.meta.url, 'Reader', {
+  state: {},
+  messages: { note: {}, text: value<string>(), ask: reply(u32), fail: {} },
+  receive: {
+    note: () => undefined,
+    text: () => undefined,
+    ask: (_self, message) => message.reply(1),
+    fail: () => expect.fail('on request'),
+  },
+});
+
+test('SURVEY-4: what a living worker is giving back is not lost with its sender', async () => {
+  const stage = new DyingWorker([Reader], []);
+  const { tell, ask } = stage.on(stage.far, stage.spawnOf(Reader, NEAR, {}, 0), Reader);
+  void ask.ask();
+  tell.note();
+  tell.text('x'.repeat(1_000));
+  tell.fail();
+  tell.note();
+  const passes = stage.near.thread.mail.threadBlock + ThreadBlock.word.sendPasses;
+  const lost = new Set<number>();
+  stage.beforeWrite = () => {
+    // A successor waits for the end of a send.
+    if ((stage.main.words[passes] & 1) !== 0) return;
+    const survey = new SlotSurvey(stage.far.thread);
+    survey.begin();
+    for (const slot of survey.end().empty) lost.add(slot);
+  };
+  await stage.step();
+  expect([...lost]).toEqual([]);
 });

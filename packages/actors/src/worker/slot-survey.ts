@@ -10,6 +10,8 @@
  *   has it in hand for hand-offs.
  * SURVEY-2 (MAILBOX-6): with a target it is a whole message that was not handled: of a stack that
  *   was being turned round, or about to be linked. Without it is empty.
+ * SURVEY-4: a message names its sender as its holder until it is free. One that has lost its target
+ *   to another thread is that one's to give back, however long that thread stands still.
  */
 import { indexOfId } from '../actor-id.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
@@ -19,6 +21,7 @@ import { IN_BLOCK } from '../value-message.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
 const SLOT_WORDS = MessageSlot.size / 4;
+const THREAD_WORDS = ThreadBlock.size / 4;
 const { plain, word } = ActorBlock;
 const { next, message, toLow, idSequenceLow, askThread, replySlot } = MessageSlot.plain;
 
@@ -116,9 +119,12 @@ export class SlotSurvey {
       const held = words[block + plain.activation];
       if (held > 0 && words[this.#base + held * SLOT_WORDS + toLow] !== 0) isPlaced[held] = 1;
     }
-    this.#thread.actorTimers.records.eachSlot((slot) => {
+    const placeEmpty = (slot: number): void => {
       if (words[this.#base + slot * SLOT_WORDS + toLow] === 0) isPlaced[slot] = 1;
-    });
+    };
+    this.#thread.actorTimers.records.eachSlot(placeEmpty);
+    for (let other = 0; other < memory.region.plan.sections.threads.count; other++)
+      if (other !== mail.thread) this.#givenBackBy(other).forEach(placeEmpty);
     for (let slot = 1; slot <= used; slot++) {
       const at = this.#base + slot * SLOT_WORDS;
       const asked = words[at + toLow] !== 0 && words[at + askThread] !== 0;
@@ -129,15 +135,19 @@ export class SlotSurvey {
 
   /** True for a slot that the dead thread had, empty, in its hands. */
   #wasHeld(slot: number): boolean {
-    const { memory, mail, index } = this.#thread;
-    const words = this.#words;
-    const at = mail.threadBlock;
+    const { memory, index } = this.#thread;
     if (memory.slots.holder(slot) === index) return true;
-    const use = words[this.#base + slot * SLOT_WORDS + message];
+    const use = this.#words[this.#base + slot * SLOT_WORDS + message];
     if (use === IN_BLOCK || use === FOR_HANDOFFS) return false;
-    if (words[at + ThreadBlock.word.releasing] === slot) return true;
-    const inTurn = (words[at + ThreadBlock.word.turnSequence] & 1) !== 0;
-    return inTurn && words[at + ThreadBlock.word.inHand] === slot;
+    return this.#givenBackBy(index).includes(slot);
+  }
+
+  /** The slots that a thread may be giving back, or 0 (SURVEY-3, -4). */
+  #givenBackBy(thread: number): readonly number[] {
+    const load = (field: number): number =>
+      Atomics.load(this.#words, this.#thread.mail.threads + thread * THREAD_WORDS + field);
+    const { inHand, releasing, turnSequence } = ThreadBlock.word;
+    return [load(releasing), (load(turnSequence) & 1) === 0 ? 0 : load(inHand)];
   }
 
   /** True for an actor of this thread, or on its way to it. */

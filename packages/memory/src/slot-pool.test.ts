@@ -5,7 +5,9 @@ import {
 } from './slot-pool.js';
 import { SLOT_CHUNK } from './slot-list.js';
 import type { SlotPool, SlotPoolThread } from './slot-pool.js';
-import { explore, withoutWrites } from './testing/index.js';
+import {
+  explore, instrumentWords, withInstrumentedAtomics, withoutWrites,
+} from './testing/index.js';
 import type { Scenario } from './testing/index.js';
 
 const STRIDE_WORDS = 4;
@@ -143,6 +145,24 @@ describe('a slot pool', () => {
     expect(heir.adopt(1, (slot) => { asked.push(slot); heir.give(slot); })).toBe(SLOT_CHUNK);
     expect(asked).toEqual(inHand);
     expect(ascending(takeAll(heir))).toEqual(numbers(200));
+  });
+
+  it('SLOT-POOL-3: a slot that another gives back while a successor adopts stays free', () => {
+    const real = new Int32Array(new SharedArrayBuffer(4 * wordsFor(COUNT)));
+    const pool = poolOver(real, COUNT);
+    const [living, sent] = [pool.thread(0), pool.thread(1).take()];
+    const words = instrumentWords(real, ({ word, write }) => {
+      const before = real[word];
+      if (write !== undefined) real[word] = write(before);
+      else if (before === (HOLDERS_TAKEN | 2)) living.give(sent);
+      return before;
+    });
+    withInstrumentedAtomics(() => {
+      const successor = poolOver(words, COUNT).thread(1);
+      successor.openAdoption();
+      successor.adopt(1, () => undefined);
+    });
+    expect([pool.isTaken(sent), pool.holder(sent)]).toEqual([false, 0]);
   });
 
   it('SLOT-POOL-5: an adoption leaves the living what they have', () => {

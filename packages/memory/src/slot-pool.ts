@@ -298,7 +298,8 @@ class ThreadEnd implements SlotPoolThread {
     for (let slot = 1; slot <= this.usedAtOpen; slot++) {
       const holder = words[holderOf(this.memory, slot)];
       if (holder === (TAKEN | (dead + 1))) {
-        words[holderOf(this.memory, slot)] = this.taken;
+        // A successor's is right as it is, and who was sent the slot may be giving it back.
+        if (holder !== this.taken) words[holderOf(this.memory, slot)] = this.taken;
         inHand(slot);
       } else if (holder === dead + 1 || isLost(holder, present)) {
         this.giveFree(slot);

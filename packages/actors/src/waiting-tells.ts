@@ -112,6 +112,8 @@ export class WaitingTells {
   /** Sends what has room now, in order. */
   retry(): void {
     for (const [key, line] of this.#lines) {
+      // A call that was heard would keep the thread awake while it waits for slots or the heap.
+      line.call = 0;
       // Room that was made before the call is seen here; for what is made later the call is heard.
       while (this.#advance(line) === 'full' && this.#call(line) && this.#mayFit(line));
       if (line.waiters.size === 0) this.#lines.delete(key);

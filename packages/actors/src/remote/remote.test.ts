@@ -4,6 +4,7 @@ import { actor } from '../behaviour.js';
 import type { GpuRef } from '../contract/gpu-ref.js';
 import type { ActorRef } from '../contract/ref.js';
 import { countDeadLetters } from '../dead-letters.js';
+import { fillHeap } from '../fixtures/near-node.js';
 import { gpuRef, ref, reply, u32, value } from '../kinds.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
@@ -118,6 +119,21 @@ test('WAITING-2: a stand-in whose mail has left calls who waits for room', async
   waits.retry();
   await Promise.all(sent);
   expect(await settled(nodes, counter.ask.get())).toBe(300);
+});
+
+test('WAITING-2: who was called and finds the heap full may sleep again', async () => {
+  const nodes = cluster('a', 'b');
+  const near = nodes.system('a');
+  const notes = near.spawnOn('b', Notes, 'first');
+  await nodes.settle();
+  while (notes.room > 0) notes.tell.add('');
+  void notes.tellWait.add('x'.repeat(2_000));
+  await nodes.settle();
+  fillHeap(near);
+  const { waits } = near.main;
+  expect(waits.isCalled).toBe(true);
+  waits.retry();
+  expect([waits.size, waits.isCalled]).toEqual([1, false]);
 });
 
 test('references travel in fields, values, arguments and replies, and lead back home', async () => {

@@ -3,7 +3,7 @@ import { actor } from './behaviour.js';
 import type { ActorRef } from './contract/ref.js';
 import { ActorsError, textOf } from './errors.js';
 import { fillHeap } from './fixtures/near-node.js';
-import { ref, reply, u32, value } from './kinds.js';
+import { gpuRef, ref, reply, u32, value } from './kinds.js';
 import { MAX_PENDING_ASKS } from './limits.js';
 import { Signal } from './phases.js';
 import { steppedSystem } from './testing/index.js';
@@ -290,6 +290,21 @@ test('WAITING-3: what waits is a copy, of fields and of values', async () => {
   await after(system, 16);
   expect(seen.slice(4).toSorted()).toEqual([50, 51, 52]);
   expect(kept.slice(-2)).toEqual([[8, 9], [1, 2]]);
+});
+
+test('WAITING-3: and of the memory of a device in a field', async () => {
+  const User = actor(import.meta.url, 'User', {
+    state: {},
+    messages: { use: { memory: gpuRef } },
+    receive: { use: (_self, { memory }) => void seen.push(memory.pointer) },
+  });
+  const system = steppedSystem({ behaviours: [User], mailboxCapacity: 2 });
+  const user = system.spawn(0, User);
+  const memory = { device: user, generation: 1, pointer: 0, sizeBytes: 8 };
+  seen.length = 0;
+  for (; memory.pointer < 32; memory.pointer += 8) void user.tellWait.use({ memory });
+  for (let turn = 0; turn < 3; turn++) await after(system, 16);
+  expect(seen).toEqual([0, 8, 16, 24]);
 });
 
 test('a turn in which a tell begins to wait stays the sender of what follows', async () => {

@@ -20,6 +20,7 @@ import { fieldOf, THREAD_OWNER } from './buffers.js';
 import type { OwnedBuffer } from './contract/buffers.js';
 import type { TellWaitOptions } from './contract/messages.js';
 import { ActorsError } from './errors.js';
+import { checkedGpuRef } from './gpu-refs.js';
 import { ActorBlock, StandInHeap } from './layouts.js';
 import { MAX_PENDING_ASKS } from './limits.js';
 import { copyParts, isOverLimit } from './memory.js';
@@ -221,7 +222,10 @@ export class WaitingTells {
     const thread = this.#thread;
     if (fields !== undefined) {
       message.checkFields(payload);
-      const copy = Object.fromEntries(fields.map((name) => [name, fieldOf(payload, name)]));
+      const copy = Object.fromEntries(fields.map((name) => {
+        const given = fieldOf(payload, name);
+        return [name, checkedGpuRef(given, thread.system) ?? given];
+      }));
       if (field === undefined) return { send: () => tell(low, high, copy) };
       const buffer = thread.buffers.move(fieldOf(payload, field), THREAD_OWNER, taker);
       return { send: () => tell(low, high, { ...copy, [field]: buffer }), buffer };

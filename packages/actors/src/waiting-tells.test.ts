@@ -307,6 +307,21 @@ test('WAITING-3: and of the memory of a device in a field', async () => {
   expect(seen).toEqual([0, 8, 16, 24]);
 });
 
+test('WAITING-1: a tell that a getter of a waiting value makes is settled too', async () => {
+  const system = systemOf();
+  const keeper = system.spawn(0, Keeper);
+  while (keeper.room > 0) keeper.tell.keep(0);
+  let inner: Promise<void> | undefined;
+  void keeper.tellWait.keep({
+    get n() {
+      inner ??= keeper.tellWait.keep(1);
+      return 2;
+    },
+  });
+  await after(system, 16);
+  expect([kept.slice(-2), system.main.waits.size]).toEqual([[1, { n: 2 }], 0]);
+});
+
 test('a turn in which a tell begins to wait stays the sender of what follows', async () => {
   const back: string[] = [];
   const Sender = actor(import.meta.url, 'Sender', {

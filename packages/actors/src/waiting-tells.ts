@@ -184,8 +184,7 @@ export class WaitingTells {
     payload: unknown,
     timeoutMs: number,
   ): Promise<void> {
-    const line = this.#lines.get(keyOf(to));
-    if (this.#size === MAX_PENDING_ASKS) {
+    if (this.#size >= MAX_PENDING_ASKS) {
       throw new ActorsError('ACTORS_ASK_LIMIT', `${MAX_PENDING_ASKS} tells of this thread wait`);
     }
     return new Promise<void>((resolve, reject) => {
@@ -206,6 +205,8 @@ export class WaitingTells {
       };
       this.#size += 1;
       const { low, high } = to;
+      // Only now: a getter of the payload may have begun it.
+      const line = this.#lines.get(keyOf(to));
       if (line === undefined)
         this.#lines.set(keyOf(to), { low, high, call: 0, waiters: new Set([waiter]) });
       else line.waiters.add(waiter);

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { actor } from './behaviour.js';
 import { textOf } from './errors.js';
 import { absent } from './fixtures/absent.js';
-import { ref, reply, value } from './kinds.js';
+import { Counter } from './fixtures/counter.js';
+import { gpuRef, ref, reply, value } from './kinds.js';
 import type { ActorRef } from './contract/ref.js';
 import { steppedSystem } from './testing/stepped.js';
 
@@ -44,4 +45,19 @@ test('`as` makes a ref usable on a thread that has not met its behaviour', () =>
   const system = steppedSystem({ behaviours: [] });
   const other = system.on(1, system.spawn(0, User)).as(User);
   expect(use(other)).toBe('object');
+});
+
+const Owner = actor(import.meta.url, 'Owner', {
+  state: { memory: gpuRef },
+  messages: { use: reply(value<string>()) },
+  receive: { use: ({ state }, message) => message.reply(use(state.memory?.device as ActorRef)) },
+});
+
+test('the device of the memory in a first state can be used at once', async () => {
+  const system = steppedSystem({ behaviours: [Owner], workers: 2 });
+  const memory = { device: system.spawn(1, Counter), generation: 1, pointer: 0, sizeBytes: 8 };
+  const told: string[] = [];
+  void system.spawn(0, Owner, { memory }).ask.use().then((text) => told.push(text));
+  await expect.poll(() => system.settle().then(() => told.length), { interval: 1 }).toBe(1);
+  expect(told).toEqual(['object']);
 });

@@ -76,8 +76,11 @@ function stepsOf(
 function needsStart({ mail }: ActorThread, { fields }: FieldsLayout): string {
   const programOf = (ref: string): string =>
     `programs[words[${blockOf(mail, `${ref}.low`)} + ${BEHAVIOUR}]]`;
-  const isUnknown = fields.flatMap(({ kind }, n) =>
-    kind === 'ref' ? [`v${n} !== undefined && ${programOf(`v${n}`)} === undefined`] : []);
+  const isUnknown = fields.flatMap(({ kind }, n) => {
+    if (kind !== 'ref' && kind !== 'gpuRef') return [];
+    const ref = kind === 'ref' ? `v${n}` : `v${n}.device`;
+    return [`v${n} !== undefined && ${programOf(ref)} === undefined`];
+  });
   if (isUnknown.length === 0) return 'false';
   return `(owner !== ${mail.thread} || ${isUnknown.join(' || ')})`;
 }

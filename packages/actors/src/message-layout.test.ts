@@ -31,6 +31,13 @@ describe('layoutFields', () => {
     );
   });
 
+  test('refuses more fields than code can be made for, though their bytes fit', () => {
+    const fields = Object.fromEntries(Array.from({ length: 16_385 }, (_, n) => [`f${n}`, u8]));
+    expect(() => layoutFields('state of Wide', fields, 65_536)).toThrow(
+      'state of Wide has 16385 fields, at most 16384',
+    );
+  });
+
   test.each(['reply', 'value', 'constructor', '__proto__', 'valueOf', 'a-b', '1a', 'x;y'])(
     'refuses the name %s',
     (name) => {

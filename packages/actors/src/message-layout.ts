@@ -37,6 +37,8 @@ const BYTES: Readonly<Record<FieldKind['kind'], number>> = {
   u8: 1,
 };
 const WIDTHS: readonly number[] = [GpuRefPayload.size, 8, 4, 1];
+/** With four times as many, the class of their views is more than V8's stack takes. */
+const FIELDS_MAX = 16_384;
 /** What views have besides their fields. */
 const RESERVED: readonly string[] =
   ['at', 'reply', 'value', ...Object.getOwnPropertyNames(Object.prototype)];
@@ -78,6 +80,10 @@ function placeFields(
       : 'has no known kind';
     throw new ActorsError('ACTORS_DEFINITION_INVALID', `${owner}: field ${name} ${fault}`);
   });
+  if (entries.length > FIELDS_MAX) {
+    const message = `${owner} has ${entries.length} fields, at most ${FIELDS_MAX}`;
+    throw new ActorsError('ACTORS_DEFINITION_INVALID', message);
+  }
   const placed: PlacedField[] = [];
   let at = start;
   for (const width of WIDTHS) {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { PASSED_OVER_MAX } from './contract/scheduling.js';
 import { FRONT_ENTRIES, PrivateBlock, TOP_ENTRIES } from './private-block.js';
 import { AHEAD_MAX, RunQueue } from './run-queue.js';
 
@@ -82,4 +83,16 @@ test('RUN-QUEUE-3: what overflows the top keeps its order, at both ends', () => 
   for (const index of indices) queue.pushFirst(index);
   expect([queue.size, queue.pop(), queue.popLast()]).toEqual([indices.length, indices.at(-1), 1]);
   expect(drain(queue)).toEqual(indices.slice(1, -1).toReversed());
+});
+
+test('RUN-QUEUE-4: who was pushed first runs, though a newer one comes for each that ran', () => {
+  const queue = new RunQueue(8);
+  for (const index of [1, 2, 3]) queue.pushFirst(index);
+  const ran: number[] = [];
+  for (let pops = 0; pops < 2 * PASSED_OVER_MAX; pops++) {
+    const index = queue.pop();
+    if (index === 3) queue.pushFirst(index);
+    else ran.push(index);
+  }
+  expect([ran, drain(queue)]).toEqual([[1, 2], [3]]);
 });

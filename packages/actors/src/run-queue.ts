@@ -10,6 +10,9 @@
  *   While that is all there is to the queue, routines push to it and pop from it themselves.
  * RUN-QUEUE-3: the last of the new ones are in the top, a stack in that block. Routines push to it
  *   while it has room, and turns pop from it for as long as none of the others is due.
+ * RUN-QUEUE-4: after every AGING_ROWS such rows the oldest of the new ones joins the others, or a
+ *   chain of actors that spawn the next would keep it waiting for ever. Seldom, since in a tree it
+ *   begins another branch.
  */
 
 import type { ActorQueue } from './contract/scheduling.js';
@@ -25,6 +28,7 @@ export interface WorkerQueue extends ActorQueue {
 
 /** Actors pushed first that run in a row. */
 export const AHEAD_MAX = 64;
+const AGING_ROWS = 128;
 
 const { frontHead: HEAD, frontTail: TAIL, frontLimit: LIMIT } = PrivateBlock.plain;
 const { topCount: TOP_COUNT, topLimit: TOP_LIMIT, inRow: IN_ROW, due: DUE } = PrivateBlock.plain;
@@ -44,6 +48,7 @@ export class RunQueue implements WorkerQueue {
   private readonly ahead: Int32Array;
   private oldest = 0;
   private newest = 0;
+  private rows = 0;
   private listener: (() => void) | undefined = undefined;
 
   /**
@@ -130,6 +135,11 @@ export class RunQueue implements WorkerQueue {
       return this.others[this.tail & this.mask];
     }
     if (this.inFront !== 0) return this.own[FRONT + (--this.own[TAIL] & FRONT_MASK)];
+    return this.popOldest();
+  }
+
+  /** The oldest that was pushed first, or 0. */
+  private popOldest(): number {
     this.sink();
     const { oldest } = this;
     if (oldest === this.newest) return 0;
@@ -160,6 +170,8 @@ export class RunQueue implements WorkerQueue {
     own[DUE] = 0;
     if (own[IN_ROW] === AHEAD_MAX) {
       own[IN_ROW] = 0;
+      this.rows = (this.rows + 1) % AGING_ROWS;
+      if (this.rows === 0 && this.inAhead > 1) this.push(this.popOldest());
       own[DUE] = this.inFront + ((this.tail - this.head) | 0);
     }
     if (own[TOP_COUNT] !== 0) return own[TOP + --own[TOP_COUNT]];

@@ -96,3 +96,13 @@ test('RUN-QUEUE-4: who was pushed first runs, though a newer one comes for each 
   }
   expect([ran, drain(queue)]).toEqual([[1, 2], [3]]);
 });
+
+test.each(['push', 'pushFirst'] as const)(
+  'SCHEDULER-1: with stale entries, %s takes more than there are actors and loses none',
+  (method) => {
+    const queue = new RunQueue(4);
+    const indices = Array.from({ length: FRONT_ENTRIES + 50 }, (_, n) => 1 + n);
+    for (const index of indices) queue[method](index);
+    expect(drain(queue)).toEqual(method === 'push' ? indices : indices.toReversed());
+  },
+);

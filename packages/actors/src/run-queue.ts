@@ -1,6 +1,7 @@
 /**
- * The runnable actors of one worker, private to it (ARCHITECTURE A3). Indices, each at most once:
- * the new ones on a stack, the others in a queue.
+ * The runnable actors of one worker, private to it (ARCHITECTURE A3). Indices: the new ones on a
+ * stack, the others in a queue. That of an actor which has ended stays (SCHEDULER-1), so there may
+ * be more than there are actors.
  *
  * RUN-QUEUE-1 (ACTORS-S1): what is pushed first runs next, the last such before all. After
  *   AHEAD_MAX of them in a row, the others that wait by then run, each once. (With only one of the
@@ -38,21 +39,21 @@ const FRONT_MASK = FRONT_ENTRIES - 1;
 
 /** See the file's header. */
 export class RunQueue implements WorkerQueue {
-  private readonly mask: number;
+  private mask: number;
   private readonly own: Int32Array;
   /** A ring of those behind the front. */
-  private readonly others: Int32Array;
+  private others: Int32Array;
   private head = 0;
   private tail = 0;
   /** A ring of the new ones below the top; pop takes its newest, popLast its oldest. */
-  private readonly ahead: Int32Array;
+  private ahead: Int32Array;
   private oldest = 0;
   private newest = 0;
   private rows = 0;
   private listener: (() => void) | undefined = undefined;
 
   /**
-   * @param capacity most entries; every actor of the system must fit.
+   * @param capacity entries for which it has room at first
    * @param own the private block of the thread whose routines use the front
    */
   constructor(capacity: number, own: Int32Array = new Int32Array(PrivateBlock.size / 4)) {
@@ -92,6 +93,7 @@ export class RunQueue implements WorkerQueue {
       return;
     }
     own[LIMIT] = 0;
+    if (((this.tail - this.head) | 0) > this.mask) this.grow();
     this.others[this.tail & this.mask] = index;
     this.tail = (this.tail + 1) | 0;
   }
@@ -159,9 +161,16 @@ export class RunQueue implements WorkerQueue {
   private sink(): void {
     const { own } = this;
     const count = own[TOP_COUNT];
+    while (this.inAhead > this.ahead.length) this.grow();
     for (let n = 0; n < count; n++) this.ahead[(this.newest + n) & this.mask] = own[TOP + n];
     this.newest = (this.newest + count) | 0;
     own[TOP_COUNT] = 0;
+  }
+
+  private grow(): void {
+    this.others = doubled(this.others);
+    this.ahead = doubled(this.ahead);
+    this.mask = 2 * this.mask + 1;
   }
 
   private popAhead(): number {
@@ -178,4 +187,12 @@ export class RunQueue implements WorkerQueue {
     this.newest = (this.newest - 1) | 0;
     return this.ahead[this.newest & this.mask];
   }
+}
+
+/** The ring twice over: each position has the entry that it had. */
+function doubled(ring: Int32Array): Int32Array {
+  const twice = new Int32Array(2 * ring.length);
+  twice.set(ring);
+  twice.set(ring, ring.length);
+  return twice;
 }

@@ -81,7 +81,7 @@ export const ActorBlock = struct(128, {
   mailboxTail: 'u32',
   /** Credits used of the owner's end; may be negative until it is given back (ACTORS-O4). */
   localDebt: 'u32',
-  /** 1 while the actor is in the run queue, in a turn, or held by an activation. */
+  /** 1 while the actor is in the run queue, in a turn, or held by an activation; or EXITED. */
   scheduled: 'u32',
   /** 1 + position of the isolate instance or activation in the owner's table; 0 = none. */
   instance: 'u32',

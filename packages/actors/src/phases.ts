@@ -7,6 +7,9 @@ import type { ExitReason, ExitRequest } from './contract/behaviour.js';
  */
 export const Phase = Object.freeze({ free: 0, starting: 1, running: 2, down: 3, terminating: 4 });
 
+/** The word `scheduled` from a supervised exit to the next start; the phase follows (LIVES-6). */
+export const EXITED = 2;
+
 /** Bits for the owner of an actor (ACTORS-O5). */
 export const Signal = Object.freeze({
   start: 1,

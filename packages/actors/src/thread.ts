@@ -27,7 +27,7 @@ import { ThreadHeap } from './memory.js';
 import type { SystemMemory } from './memory.js';
 import { Names } from './names.js';
 import { NewBlocks } from './new-blocks.js';
-import { Phase, TIMER_MESSAGE } from './phases.js';
+import { EXITED, Phase, TIMER_MESSAGE } from './phases.js';
 import { compileProgram } from './program.js';
 import type { CompiledMessage, Program, ProgramScope } from './program.js';
 import { createRefCache } from './ref-cache.js';
@@ -52,7 +52,7 @@ import type { Placement } from './worker-threads.js';
 const BLOCK_WORDS = ActorBlock.size / 4;
 const SLOT_WORDS = MessageSlot.size / 4;
 const INLINE_WORD = MessageSlot.offset.inline / 4;
-const BEHAVIOUR = ActorBlock.plain.behaviour;
+const { behaviour: BEHAVIOUR, scheduled: SCHEDULED } = ActorBlock.plain;
 const { idLow: ID_LOW, idHigh: ID_HIGH, phase: PHASE } = ActorBlock.word;
 const ASK_THREAD = MessageSlot.plain.askThread;
 const ASK_TICKET = MessageSlot.plain.askTicket;
@@ -312,6 +312,7 @@ export class ActorThread implements ProgramScope, RefHome {
   }
 
   isRunning(low: number, high: number): boolean {
+    if (Atomics.load(this.words, this.blockOf(low) + SCHEDULED) === EXITED) return false;
     const phase = Atomics.load(this.words, this.blockOf(low) + PHASE);
     return phase === Phase.running && this.isAlive(low, high);
   }

@@ -4,7 +4,7 @@
  * owner's thread only.
  *
  * LIVES-1: an actor is `starting`, then `running`, then `down` (its supervisor decides) or
- *   `free`. While it is not `running`, or an activation holds it, `scheduled` stays 1, so that
+ *   `free`. While it is not `running`, or an activation holds it, `scheduled` stays set, so that
  *   nobody but its generator (STEPS-1) puts it into the run queue.
  * LIVES-2 (ACTORS-I1): a restart keeps id and mail and raises the incarnation.
  * LIVES-3: the ask in hand of an exit fails with ACTORS_RESTARTED if the supervisor may restart
@@ -14,6 +14,7 @@
  *   shared state that holds from the end of an async or generator handler on.
  * LIVES-5: an exit other than `killed` waits for an asynchronous init, so that what init made is
  *   terminated, and for an asynchronous terminate. `killed` waits for nothing.
+ * LIVES-6: it is EXITED before its relations are told, so who comes too late finds it not running.
  */
 import type { ExitReason } from '../contract/behaviour.js';
 import { ActorsError, textOf } from '../errors.js';
@@ -27,7 +28,7 @@ import { createFinalEnd, failureText, freeDetail } from '../final-end.js';
 import type { FinalEnd } from '../final-end.js';
 import { ActorBlock } from '../layouts.js';
 import {
-  CONTROL_THREAD, exitOf, EXITS, Phase, reasonNumber, reasonOf, Report, Signal,
+  CONTROL_THREAD, EXITED, exitOf, EXITS, Phase, reasonNumber, reasonOf, Report, Signal,
 } from '../phases.js';
 import { endUnanswered, refuseRequest } from '../reply.js';
 import { hasFollowers, moveToFollower } from '../series.js';
@@ -281,7 +282,7 @@ export class Lives {
       return;
     }
     const exit = this.exitOf(block, reason);
-    words[block + SCHEDULED] = 1;
+    Atomics.store(words, block + SCHEDULED, EXITED);
     Atomics.store(words, block + EXIT_REASON, reasonNumber(reason));
     this.storeDetail(block, text);
     // RELATIONS-7: before the phase, so that a successor tells again what was not told yet.

@@ -129,6 +129,7 @@ describe('actor', () => {
     ['it needs either state or init', 'A', { messages: {}, receive: {} }],
     ['it needs either state or init', 'A', { state: {}, init: () => 0, messages: {}, receive: {} }],
     ['message go has no handler', 'A', { state: {}, messages: { go: {} }, receive: {} }],
+    ['message valueOf has no handler', 'A', { state: {}, messages: { valueOf: {} }, receive: {} }],
     ['handler go has no message', 'A', { state: {}, messages: {}, receive }],
     ['unknown part "messges"', 'A', { state: {}, messages: {}, receive: {}, messges: {} }],
   ];

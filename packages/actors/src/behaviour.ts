@@ -101,7 +101,7 @@ function checkDefinition(name: string, definition: object): void {
   for (const message of messages) {
     if (!IDENTIFIER.test(message) || RESERVED.includes(message))
       refuse(`"${message}" cannot name a message`);
-    const handler = handlers[message];
+    const handler = Object.hasOwn(handlers, message) ? handlers[message] : undefined;
     if (typeof handler !== 'function') refuse(`message ${message} has no handler`);
   }
   for (const handler of Object.keys(handlers)) {

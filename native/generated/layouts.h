@@ -239,14 +239,12 @@ static_assert(offsetof(Relation, lastEvents) == 80);
 struct StandInHeap {
   std::int32_t low;
   std::int32_t high;
-  std::int32_t waiter;
-  std::uint8_t reserved[52];
+  std::uint8_t reserved[56];
 };
 static_assert(sizeof(StandInHeap) == 64);
 static_assert(offsetof(StandInHeap, low) == 0);
 static_assert(offsetof(StandInHeap, high) == 4);
-static_assert(offsetof(StandInHeap, waiter) == 8);
-static_assert(offsetof(StandInHeap, reserved) == 12);
+static_assert(offsetof(StandInHeap, reserved) == 8);
 
 struct SystemBlock {
   std::int32_t actorsUsed;

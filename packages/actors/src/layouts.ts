@@ -136,9 +136,7 @@ export const StandInHeap = struct(64, {
   /** That one's id in the cluster. */
   low: 'i32',
   high: 'i32',
-  /** A thread that waits for room in the mailbox (WAITING-2), or 0. */
-  waiter: 'i32',
-  reserved: ['u8', 52],
+  reserved: ['u8', 56],
 });
 
 /** A thread of the system: main 1, control 2, scheduler workers from 3. */

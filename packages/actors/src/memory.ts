@@ -76,6 +76,7 @@ type SectionName =
   | 'turnSamples'
   | 'turnTimes'
   | 'dropped'
+  | 'waiters'
   | NameSection
   | TimerSection
   | RelationSection
@@ -111,6 +112,7 @@ export function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
     { name: 'turnSamples', count: sizes.workers, elementBytes: TurnSample.size },
     { name: 'turnTimes', count: blocks, elementBytes: TurnTime.size },
     words('dropped', blocks),
+    words('waiters', blocks),
     ...nameSections(sizes.names, blocks),
     ...timerSections(sizes.timers, blocks),
     ...relationSections(sizes.relations, blocks),
@@ -188,6 +190,14 @@ export class SystemMemory {
   /** Word of an actor's own 64 bytes. */
   heapWordOf(index: number): number {
     return this.actorHeaps + index * this.actorHeapWords;
+  }
+
+  /**
+   * Word with a thread that waits for room at a stand-in (WAITING-2), or 0. Not among its 64 bytes:
+   * when a slow thread writes it, those may be the state of the block's next actor.
+   */
+  waiterWordOf(index: number): number {
+    return this.region.plan.sections.waiters.word + index;
   }
 
   /** 1 + the highest user index that was ever used. */

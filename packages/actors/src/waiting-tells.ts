@@ -21,7 +21,7 @@ import type { OwnedBuffer } from './contract/buffers.js';
 import type { TellWaitOptions } from './contract/messages.js';
 import { ActorsError } from './errors.js';
 import { checkedGpuRef } from './gpu-refs.js';
-import { ActorBlock, StandInHeap } from './layouts.js';
+import { ActorBlock } from './layouts.js';
 import { MAX_PENDING_ASKS } from './limits.js';
 import { copyParts, isOverLimit } from './memory.js';
 import { CONTROL_THREAD, HOLDS_REFS } from './phases.js';
@@ -145,8 +145,7 @@ export class WaitingTells {
   #call(line: Line): boolean {
     const { words, memory, index } = this.#thread;
     const owner = Atomics.load(words, this.#thread.blockOf(line.low) + word.owner);
-    const heap = memory.heapWordOf(indexOfId(line.low));
-    line.call = owner === CONTROL_THREAD ? heap + StandInHeap.word.waiter : 0;
+    line.call = owner === CONTROL_THREAD ? memory.waiterWordOf(indexOfId(line.low)) : 0;
     if (line.call === 0) return false;
     Atomics.store(words, line.call, index);
     return true;

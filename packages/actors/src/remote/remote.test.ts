@@ -121,6 +121,23 @@ test('WAITING-2: a stand-in whose mail has left calls who waits for room', async
   expect(await settled(nodes, counter.ask.get())).toBe(300);
 });
 
+test('WAITING-2: who waits writes nothing where the next actor of a block has state', async () => {
+  const nodes = cluster('a', 'b');
+  const near = nodes.system('a');
+  const counter = near.spawnOn('b', Counter, { count: 0 });
+  await nodes.settle();
+  while (counter.room > 0) counter.tell.increment({ by: 1 });
+  const { words, memory, waits } = near.main;
+  const states = (): Int32Array =>
+    words.slice(memory.heapWordOf(0), memory.heapWordOf(memory.actorsUsed));
+  const before = states();
+  void counter.tellWait.increment({ by: 1 });
+  waits.retry();
+  expect(states()).toEqual(before);
+  await nodes.settle();
+  expect(waits.isCalled).toBe(true);
+});
+
 test('WAITING-2: who was called and finds the heap full may sleep again', async () => {
   const nodes = cluster('a', 'b');
   const near = nodes.system('a');

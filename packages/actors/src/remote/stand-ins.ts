@@ -75,25 +75,19 @@ export class StandIns {
     const unknown = { actor: undefined, isPaused: false, isMoving: false, exits: 0, lastExit: 0 };
     const standIn = { low, high, index, peer, behaviour, ...unknown };
     this.#byIndex.set(index, standIn);
-    // The block's last actor has left its state there.
-    Atomics.store(this.#thread.words, this.#waiterOf(standIn), 0);
     return standIn;
   }
 
   /** Mail of a stand-in has gone: wakes a thread that waits for room (WAITING-2), and says so. */
   callWaiter(standIn: StandIn): boolean {
     const { words, mail, memory } = this.#thread;
-    const waiter = this.#waiterOf(standIn);
+    const waiter = memory.waiterWordOf(standIn.index);
     if (words[waiter] === 0) return false;
     // With half of the room: a wake-up costs more than many messages.
     const block = this.#thread.blockOf(standIn.index);
     if (Atomics.load(words, block + word.remoteDebt) > memory.mailboxCapacity / 4) return false;
     mail.notices.wake(Atomics.exchange(words, waiter, 0));
     return true;
-  }
-
-  #waiterOf({ index }: StandIn): number {
-    return this.#thread.memory.heapWordOf(index) + StandInHeap.word.waiter;
   }
 
   /** The actor of an adopted block is known and runs. */

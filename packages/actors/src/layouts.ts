@@ -103,7 +103,7 @@ export const ActorBlock = struct(128, {
   isPinned: 'u32',
   /** 1 until it is first put into a run queue (ACTORS-S1). */
   isNew: 'u32',
-  /** Of the lease under which a singleton runs; 0 = it is none. */
+  /** Low word of that of the lease under which it runs (epoch.ts); 0 = there is none. */
   epoch: 'u32',
 
   owner: 'i32',

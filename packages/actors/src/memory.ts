@@ -77,6 +77,7 @@ type SectionName =
   | 'turnTimes'
   | 'dropped'
   | 'waiters'
+  | 'epochHighs'
   | NameSection
   | TimerSection
   | RelationSection
@@ -113,6 +114,7 @@ export function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
     { name: 'turnTimes', count: blocks, elementBytes: TurnTime.size },
     words('dropped', blocks),
     words('waiters', blocks),
+    words('epochHighs', blocks),
     ...nameSections(sizes.names, blocks),
     ...timerSections(sizes.timers, blocks),
     ...relationSections(sizes.relations, blocks),

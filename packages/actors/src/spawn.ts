@@ -1,6 +1,7 @@
 /** Making actors: what they start with (an image), and how that comes into a new block. */
 import { idHigh, idLow, generationOfId } from './actor-id.js';
 import type { AnyBehaviour } from './contract/behaviour.js';
+import { setEpoch } from './epoch.js';
 import { compileSpawner } from './generated/spawners.js';
 import type { Spawner } from './generated/spawners.js';
 import { ActorBlock } from './layouts.js';
@@ -11,8 +12,7 @@ import type { Placement } from './worker-threads.js';
 
 // Read once: a struct's tables are slow objects in V8, too slow for each spawn.
 const {
-  argsBlock: ARGS_BLOCK, argsBytes: ARGS_BYTES, epoch: EPOCH, parent: PARENT,
-  restartType: RESTART_TYPE,
+  argsBlock: ARGS_BLOCK, argsBytes: ARGS_BYTES, parent: PARENT, restartType: RESTART_TYPE,
 } = ActorBlock.plain;
 
 /** What an actor starts and restarts with; plain data that crosses threads. */
@@ -97,7 +97,7 @@ export function placeActor(thread: ActorThread, image: SpawnImage, place: SpawnP
   words[block + ARGS_BYTES] = image.bytes.length;
   words[block + RESTART_TYPE] = place.restartType;
   words[block + PARENT] = place.parent;
-  words[block + EPOCH] = place.epoch ?? 0;
+  if (place.epoch) setEpoch(thread, actor, place.epoch);
   return thread.newBlocks.publish(actor, place.placement, true);
 }
 

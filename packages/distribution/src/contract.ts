@@ -87,8 +87,8 @@ export interface Committed {
 }
 
 /**
- * A named lease. `epoch` rises with each holder and fences the effects of earlier ones
- * (CLUSTER-C6).
+ * A named lease. `epoch`, a safe integer above 0, rises with each holder and fences the effects of
+ * earlier ones (CLUSTER-C6).
  */
 export interface Lease {
   readonly name: string;

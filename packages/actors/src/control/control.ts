@@ -4,6 +4,7 @@
  */
 import type { Clock, Random, Threads, Timers } from '@ganglion/runtime/contract';
 import { generationOfId, indexOfId } from '../actor-id.js';
+import { epochOf, setEpoch } from '../epoch.js';
 import { textOf } from '../errors.js';
 import { ActorBlock, SystemBlock, ThreadBlock } from '../layouts.js';
 import { freshSignals } from '../notices.js';
@@ -218,7 +219,7 @@ export class Control implements SupervisedActors {
     const low = Atomics.load(words, block + word.idLow) || index;
     const high = Atomics.load(words, block + word.idHigh);
     words[block + plain.parent] = indexOfId(parent.low);
-    words[block + plain.epoch] = epoch;
+    setEpoch(this.#thread, index, epoch);
     Atomics.store(words, block + word.idLow, low);
     Atomics.store(words, block + word.incarnation, 0);
     Atomics.store(words, block + word.signals, freshSignals(low, high));
@@ -276,7 +277,7 @@ export class Control implements SupervisedActors {
 
   /** Of the lease that a supervisor runs under, 0 without one: its children have it too. */
   #epochOf({ low }: IdWords): number {
-    return low === 0 ? 0 : this.#thread.words[this.#thread.blockOf(low) + plain.epoch];
+    return low === 0 ? 0 : epochOf(this.#thread, low);
   }
 
   #reportsWait(): boolean {

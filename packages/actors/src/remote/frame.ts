@@ -3,6 +3,7 @@
  * the rest. Frames that travel together follow each other without a gap (pack.ts). Ids are those of
  * the cluster: their node is never 0.
  */
+import { joinEpoch, splitEpoch } from '../epoch.js';
 
 /** By its number on the wire. */
 export const FrameKind = Object.freeze({
@@ -52,13 +53,13 @@ export const FrameKind = Object.freeze({
   /** Who has the name in the payload? With `detail` 1 the sender wants to know each one to come. */
   seek: 19,
   /**
-   * `low`, `high`, of behaviour `fromLow`, has the name, by epoch `number` and then `detail`; with
-   * 0 nobody has it.
+   * `low`, `high`, of behaviour `fromLow`, has the name, by its epoch and then `detail`; with 0
+   * nobody has it.
    */
   located: 20,
   /** The sender hosts sharded actors of the type that the payload names; `detail` 0: no more. */
   host: 21,
-  /** It holds shard `detail` of the type in the lease's epoch `number`. */
+  /** It holds shard `detail` of the type in the lease's epoch. */
   shard: 22,
   /** It gives that shard up, and wants no more mail for its actors. */
   close: 23,
@@ -99,6 +100,17 @@ export function isKnown({ kind }: Frame): boolean {
 /** True if a frame asks for an actor. */
 export function isRequest({ kind }: Frame): boolean {
   return kind === FrameKind.spawn || kind === FrameKind.find || kind === FrameKind.open;
+}
+
+/** Where `located`, `shard`, `close` and `closed` have the epoch of a lease. */
+export function epochFields(epoch: number): Pick<Frame, 'number' | 'fromHigh'> {
+  const [number, fromHigh] = splitEpoch(epoch);
+  return { number, fromHigh };
+}
+
+/** What `epochFields` has made. */
+export function epochIn({ number, fromHigh }: Frame): number {
+  return joinEpoch(number, fromHigh);
 }
 
 const NOTHING = new Uint8Array(0);

@@ -20,7 +20,7 @@ import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { decodeUtf8 } from '../utf8.js';
 import type { Placement } from '../worker-threads.js';
-import { FrameKind } from './frame.js';
+import { epochFields, epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Leases } from './leases.js';
 import type { Peer } from './peer.js';
@@ -150,9 +150,9 @@ export class ShardHolder {
   }
 
   /** A node sends no more to the actors of a shard. */
-  closed(peer: Peer, { number, detail, payload }: Frame): void {
-    const shard = this.#types.get(decodeUtf8(payload))?.shards[detail];
-    if (shard?.lease?.epoch === number) shard.senders.delete(peer);
+  closed(peer: Peer, frame: Frame): void {
+    const shard = this.#types.get(decodeUtf8(frame.payload))?.shards[frame.detail];
+    if (shard?.lease?.epoch === epochIn(frame)) shard.senders.delete(peer);
   }
 
   /** Gives everything up; resolves when that is done, or has taken LEAVE_MS. */
@@ -309,7 +309,7 @@ export class ShardHolder {
 
   #tell(kind: number, type: HostedType, shard: Shard, peers: readonly Peer[]): void {
     const fields = {
-      number: shard.lease?.epoch ?? 0,
+      ...epochFields(shard.lease?.epoch ?? 0),
       detail: shard.number,
       payload: new TextEncoder().encode(type.name),
     };

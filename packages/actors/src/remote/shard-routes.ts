@@ -11,7 +11,7 @@
  */
 import type { ActorThread } from '../thread.js';
 import { decodeUtf8 } from '../utf8.js';
-import { FrameKind } from './frame.js';
+import { epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
@@ -103,12 +103,13 @@ export class ShardRoutes {
   }
 
   /** A node holds a shard. */
-  held(peer: Peer, { number, detail, payload }: Frame): void {
-    const route = this.#routeOf(decodeUtf8(payload), detail);
-    if (route === undefined || number <= (route.holder?.epoch ?? 0)) return;
+  held(peer: Peer, frame: Frame): void {
+    const route = this.#routeOf(decodeUtf8(frame.payload), frame.detail);
+    const epoch = epochIn(frame);
+    if (route === undefined || epoch <= (route.holder?.epoch ?? 0)) return;
     const isMoved = route.holder?.isOpen === false;
     const exit = missing(isMoved ? 'shutdown' : 'nodeLost', 'it has moved');
-    route.holder = { peer, epoch: number, isOpen: true };
+    route.holder = { peer, epoch, isOpen: true };
     for (const { standIns } of route.targets.values()) for (const standIn of standIns) {
       const isAsked = this.#asked.delete(standIn);
       if (standIn.actor !== undefined) this.#parts.unbind(standIn, exit);
@@ -118,14 +119,14 @@ export class ShardRoutes {
   }
 
   /** A holder gives a shard up: mail for it waits here from now on, which it is told. */
-  closing(peer: Peer, { number, detail, payload }: Frame): void {
-    const route = this.#types.get(decodeUtf8(payload))?.[detail];
-    if (route?.holder?.epoch === number) {
+  closing(peer: Peer, frame: Frame): void {
+    const route = this.#types.get(decodeUtf8(frame.payload))?.[frame.detail];
+    if (route?.holder?.epoch === epochIn(frame)) {
       route.holder.isOpen = false;
       for (const { standIns } of route.targets.values())
         for (const standIn of standIns) standIn.isMoving = standIn.actor !== undefined;
     }
-    peer.send(FrameKind.closed, { number, detail, payload });
+    peer.send(FrameKind.closed, frame);
   }
 
   /** A node is gone, and its shards are nobody's. */

@@ -14,7 +14,7 @@ import type { ActorThread } from '../thread.js';
 import type { IdWords } from '../spawn.js';
 import { decodeUtf8 } from '../utf8.js';
 import type { Border } from './border.js';
-import { FrameKind } from './frame.js';
+import { epochFields, epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
@@ -129,7 +129,7 @@ export class Whereabouts {
     this.#number += 1;
     const payload = new TextEncoder().encode(name);
     for (const peer of this.#followers.get(name) ?? [])
-      peer.send(FrameKind.located, { number: epoch, detail: this.#number, payload });
+      peer.send(FrameKind.located, { ...epochFields(epoch), detail: this.#number, payload });
   }
 
   /** An actor of this node has ended for good. */
@@ -194,7 +194,8 @@ export class Whereabouts {
   }
 
   /** A node has the actor of a name, or has it no more. */
-  told(peer: Peer, { low, high, number, detail, fromLow, payload }: Frame): void {
+  told(peer: Peer, frame: Frame): void {
+    const { low, high, detail, fromLow, payload } = frame;
     const name = decodeUtf8(payload);
     const isFree = low === 0;
     if (!isFree) {
@@ -205,12 +206,13 @@ export class Whereabouts {
     const followed = this.#followed.get(name);
     if (followed === undefined) return;
     const { latest } = followed;
-    const isLater = latest === undefined || number > latest.epoch ||
-      (number === latest.epoch && detail > latest.number);
+    const epoch = epochIn(frame);
+    const isLater = latest === undefined || epoch > latest.epoch ||
+      (epoch === latest.epoch && detail > latest.number);
     if (!isLater) return;
     const actor = { low, high };
     const behaviour = peer.behaviours.get(fromLow);
-    const now = { epoch: number, number: detail, peer, actor, behaviour, hasEnded: isFree };
+    const now = { epoch, number: detail, peer, actor, behaviour, hasEnded: isFree };
     followed.latest = now;
     for (const standIn of followed.standIns) {
       if (!isFree) this.#bind(standIn, now);
@@ -252,7 +254,7 @@ export class Whereabouts {
     if (behaviour < 0) return;
     peer.send(FrameKind.located, {
       ...border.actorOf(actor.low, actor.high),
-      number: epoch,
+      ...epochFields(epoch),
       detail: number,
       fromLow: border.tell(peer, behaviour),
       payload: new TextEncoder().encode(name),

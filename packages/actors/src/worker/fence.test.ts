@@ -34,7 +34,7 @@ interface Home {
   start(): ActorRef<typeof Tenant>;
 }
 
-function home(): Home {
+function home(epoch = 7): Home {
   done.length = 0;
   const system = steppedSystem({ behaviours: [Tenant], workers: 1 });
   const { main, time, memory } = system;
@@ -44,7 +44,7 @@ function home(): Home {
     system,
     hold: (ms) => void Atomics.store(main.words, at, Math.floor(time.clock.monotonicMs() + ms)),
     start: () => {
-      const place = { placement: { thread, isPinned: true }, restartType: 0, parent: 0, epoch: 7 };
+      const place = { placement: { thread, isPinned: true }, restartType: 0, parent: 0, epoch };
       const { low, high } = placeActor(main, imageOf(main, Tenant, undefined), place);
       return main.makeRef(low, high).as(Tenant);
     },
@@ -67,6 +67,14 @@ test('FENCE-1: neither an init nor a message runs when the lease may have ended'
   expect(done).toEqual(['init', 'in time']);
   expect(reasons(system)).toEqual(['killed', 'killed']);
   expect([tenant.alive, late.alive]).toEqual([false, false]);
+});
+
+test('EPOCH-1: an actor is fenced whose epoch has no bit in its low word', () => {
+  const { system, hold, start } = home(2 ** 32);
+  hold(0);
+  start();
+  system.step(0);
+  expect(reasons(system)).toEqual(['killed']);
 });
 
 test('FENCE-1: a generator handler does not go on after the lease', async () => {

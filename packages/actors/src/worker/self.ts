@@ -5,6 +5,7 @@ import { indexOfId } from '../actor-id.js';
 import type { AnyBehaviour, ExitRequest, SpawnOptions } from '../contract/behaviour.js';
 import type { OwnedBuffer } from '../contract/buffers.js';
 import type { NameRegistry, WhenRegisteredOptions } from '../contract/names.js';
+import { epochOf } from '../epoch.js';
 import { ActorsError } from '../errors.js';
 import { ActorBlock } from '../layouts.js';
 import { viewExpired } from '../generated/views.js';
@@ -74,8 +75,7 @@ export class ActorSelf implements NameRegistry, Relating {
   }
 
   get epoch(): number {
-    const { thread } = this.home;
-    return thread.words[thread.blockOf(this.low) + ActorBlock.plain.epoch];
+    return epochOf(this.home.thread, this.low);
   }
 
   get arenas(): readonly HostArena[] {

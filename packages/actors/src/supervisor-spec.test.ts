@@ -129,7 +129,7 @@ describe('child', () => {
     expect(spec.autoShutdown).toBe('anySignificant');
   });
 
-  test.each(['', 'a/b', 'a b', 'x'.repeat(65)])('refuses the id "%s"', (id) => {
+  test.each(['', 'a/b', 'a b', 'x'.repeat(65), '\ud800'])('refuses the id %j', (id) => {
     expect(() => child(id, Idle)).toThrow('cannot name a child');
   });
 

@@ -43,7 +43,8 @@ const AUTO_SHUTDOWNS: readonly AutoShutdown[] = ['never', 'anySignificant', 'all
 const JITTER = 0.2;
 const DELAY_MAX_MS = 3_600_000;
 const SHUTDOWN_MAX_MS = 24 * 3_600_000;
-const ID = /^[^/\s]{1,64}$/;
+/** Half of a surrogate pair is no character: another node would be told of another name. */
+const ID = /^[^/\s\p{Surrogate}]{1,64}$/u;
 
 /** Doubling delays. @throws ActorsError ACTORS_OPTION_INVALID */
 export function exponential(options: {

@@ -192,7 +192,7 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    * The actor that has a name on another node. Mail waits until it is found; if there is none, the
    * reference is that of an actor that has ended. Each call asks anew, and takes a place among
    * `maxActors` until that actor has ended: keep the reference, do not ask for one per request.
-   * @throws ActorsError ACTORS_OPTION_INVALID in a system without a cluster,
+   * @throws ActorsError ACTORS_OPTION_INVALID in a system without a cluster, ACTORS_NAME_INVALID,
    *   ACTORS_ACTORS_EXHAUSTED
    */
   actorOn<B extends AnyBehaviour>(node: string, name: string, behaviour: B): ActorRef<B>;
@@ -209,7 +209,7 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    * at a time; when its node is gone, another one starts it anew, with the arguments given there.
    * The reference outlives that, as it outlives a restart. `self.epoch` fences what the actor does
    * outside.
-   * @throws ActorsError ACTORS_OPTION_INVALID in a system without a cluster
+   * @throws ActorsError ACTORS_OPTION_INVALID in a system without a cluster, ACTORS_NAME_INVALID
    */
   singleton<B extends AnyBehaviour>(
     name: string,

@@ -23,7 +23,7 @@ export class ClusterCalls {
     this.#trees = trees;
   }
 
-  /** @throws ActorsError ACTORS_OPTION_INVALID */
+  /** @throws ActorsError ACTORS_OPTION_INVALID, ACTORS_NAME_INVALID */
   singleton(
     name: string,
     subject: SupervisorSpec | AnyBehaviour,
@@ -36,7 +36,6 @@ export class ClusterCalls {
 
   /** @throws ActorsError ACTORS_OPTION_INVALID, ACTORS_NAME_INVALID */
   actorInCluster<B extends AnyBehaviour>(name: string, behaviour: B): ActorRef<B> {
-    nameKey(name);
     return this.#refOf(behaviour, { scope: 'name', name }).as(behaviour);
   }
 
@@ -62,6 +61,7 @@ export class ClusterCalls {
     behaviour: AnyBehaviour,
     wanted: Extract<WantedActor, { readonly scope: string }>,
   ): ActorRefObject {
+    nameKey(wanted.name);
     const key = `${clusterKey(wanted.scope, wanted.name)}\n${behaviour.module}\n${behaviour.name}`;
     const known = this.#refs.get(key);
     if (known?.alive === true) return known;

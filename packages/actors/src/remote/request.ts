@@ -4,6 +4,7 @@
  */
 import type { AnyBehaviour, SpawnOptions } from '../contract/behaviour.js';
 import { ActorsError } from '../errors.js';
+import { nameKey } from '../names-key.js';
 import { CONTROL_THREAD } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { imageOf, placeActor } from '../spawn.js';
@@ -54,8 +55,8 @@ const NODE_ID_LENGTH_MAX = 128;
 
 /**
  * The reference is good at once. If there is no such actor, it has ended.
- * @throws ActorsError ACTORS_OPTION_INVALID in a system without a cluster or for what is no id, and
- *   as `spawn` does
+ * @throws ActorsError ACTORS_OPTION_INVALID in a system without a cluster or for what is no id,
+ *   ACTORS_NAME_INVALID, and as `spawn` does
  */
 export function requestActor(
   thread: ActorThread,
@@ -68,6 +69,7 @@ export function requestActor(
   if ('scope' in wanted) requireCluster(thread, `${wanted.scope} ${wanted.name}`);
   else if (sharded !== undefined) requireCluster(thread, `sharded ${sharded}`);
   else requireNode(thread, node);
+  if ('node' in wanted && 'name' in wanted) nameKey(wanted.name);
   const before = thread.refsEncoded;
   const image = 'args' in wanted ? imageOf(thread, behaviour, wanted.args) : undefined;
   const request: ActorRequest = {

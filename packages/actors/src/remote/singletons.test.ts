@@ -63,3 +63,10 @@ test('LEASES-2: a singleton comes back whose lease ran out for a moment only', a
   await pass(6_000);
   expect(await asked).toMatchObject([{ value: 5 }]);
 });
+
+test.for(['', 'half \ud800', 5 as never])('ACTORS_NAME_INVALID: nobody is sought as %j', (name) => {
+  const a = steppedCluster(['a', 'b'], { behaviours: [Counter] }).system('a');
+  const invalid = expect.objectContaining({ code: 'ACTORS_NAME_INVALID' });
+  expect(() => a.singleton(name, Counter, { count: 0 })).toThrow(invalid);
+  expect(() => a.actorOn('b', name, Counter)).toThrow(invalid);
+});

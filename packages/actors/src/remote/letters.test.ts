@@ -1,7 +1,7 @@
 /** Letters that come back from another node when there is no room. */
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
-import { fillHeap, near, standIn, Total } from '../fixtures/near-node.js';
+import { far, fillHeap, near, standIn, Total } from '../fixtures/near-node.js';
 import { systemStats } from '../inspect.js';
 import { ref } from '../kinds.js';
 import { FrameKind } from './frame.js';
@@ -10,8 +10,11 @@ const letters: unknown[] = [];
 
 const Writer = actor(import.meta.url, 'Writer', {
   state: {},
-  messages: { write: { to: ref<typeof Total>() } },
-  receive: { write: (_self, { to }) => to.tell.note('x'.repeat(5_000)) },
+  messages: { write: { to: ref<typeof Total>() }, introduce: { to: ref<typeof Total>() } },
+  receive: {
+    write: (_self, { to }) => to.tell.note('x'.repeat(5_000)),
+    introduce: (_self, { to }) => to.tell.friend({ who: to }),
+  },
   returned: (_self, { message, payload }) => void letters.push([message, payload]),
 });
 
@@ -39,4 +42,27 @@ test('LETTER-3, RECEPTION-2: one without a slot is counted, and closes no connec
   expect(letters.length).toBeLessThan(300);
   expect(system.events).toContainEqual(expect.objectContaining({ kind: 'nodeRefused' }));
   expect([systemStats(system.main).deadLetters.waiting, link.refused]).toEqual([300, []]);
+});
+
+test.for([
+  { kind: 'bounce', counted: 1 },
+  { kind: 'letter', counted: 0 },
+] as const)('LETTER-3: a $kind whose reference finds no block has no payload', async (given) => {
+  const node = near({ behaviours: [Total, Writer], maxActors: 2 });
+  const { link, system } = node;
+  system.spawn(0, Writer).tell.introduce({ to: await standIn(node, 7) });
+  await system.settle();
+  letters.length = 0;
+  const told = link.last(FrameKind.tell);
+  const { low, high } = far(9);
+  const stranger = { ...told, payload: new Uint8Array(Int32Array.of(low, high).buffer) };
+  const total = link.sent.find(({ kind }) => kind === FrameKind.behaviour);
+  link.receive(FrameKind.behaviour, { ...total });
+  link.receive(FrameKind[given.kind], given.kind === 'bounce' ? stranger : {
+    ...stranger, low: told.fromLow, high: told.fromHigh, fromLow: told.low, fromHigh: told.high,
+    number: 1 + (total?.number ?? 0),
+  });
+  await system.settle();
+  expect(letters).toEqual([['friend', undefined]]);
+  expect(systemStats(system.main).deadLetters.waiting).toBe(given.counted);
 });

@@ -5,8 +5,9 @@
  * LETTER-1: only senders whose behaviour declares `returned` are named to the other node, so only
  *   they have a stand-in there.
  * LETTER-2: a letter is counted on the node where the message died, as every dead letter is.
- * LETTER-3 (ACTORS-W4): without room in the heap it comes without its payload. Without a slot, or
- *   long after its receiver's end, it does not come, and is counted all the same.
+ * LETTER-3 (ACTORS-W4): without room in the heap, or for the stand-ins of its references, it comes
+ *   without its payload. Without a slot, or long after its receiver's end, it does not come, and is
+ *   counted all the same.
  */
 import { indexOfId } from '../actor-id.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
@@ -57,7 +58,8 @@ interface Written {
   readonly header: number;
   readonly index: number;
   readonly receiver: number;
-  readonly payload: Entering;
+  /** Undefined if there is no room for it. */
+  readonly payload: Entering | undefined;
 }
 
 /** See the file's header. */
@@ -120,7 +122,8 @@ export class Letters {
     const behaviour = peer.behaviours.get(frame.number - 1) ?? -1;
     const index = frame.detail & MESSAGE_MASK;
     const carried = this.#carried(behaviour, index, frame.detail);
-    const payload = behaviour < 0 ? NO_CARGO : this.#cargo.enter(peer, carried, frame);
+    const payload =
+      behaviour < 0 ? NO_CARGO : ifRoom(() => this.#cargo.enter(peer, carried, frame));
     const key = idKey(frame.fromLow, frame.fromHigh);
     const from = peer.standIns.get(key)?.[0] ?? peer.ended.get(key) ?? NOBODY;
     const header = (frame.detail & LETTER_BITS) | RETURNED_MESSAGE;
@@ -141,7 +144,7 @@ export class Letters {
     const { detail } = frame;
     const index = detail & MESSAGE_MASK;
     const carried = this.#carried(standIn.behaviour, index, detail);
-    const payload = this.#cargo.enter(undefined, carried, frame);
+    const payload = ifRoom(() => this.#cargo.enter(undefined, carried, frame));
     const sender = this.#senderIn(frame);
     if (sender.low === 0 || !thread.isAlive(sender.low, sender.high)) {
       const header = detail & LETTER_BITS;
@@ -190,21 +193,22 @@ export class Letters {
     } catch (error) {
       if (slot === 0 && cause !== undefined) letters.count(cause);
       if (slot === 0 || !(error instanceof ActorsError)) throw error;
-      this.#fill(slot, { ...written, header: written.header | WITHOUT_PAYLOAD, payload: NO_CARGO });
+      this.#fill(slot, { ...written, payload: undefined });
     }
     return slot;
   }
 
   /** @throws ActorsError ACTORS_HEAP_EXHAUSTED */
-  #fill(slot: number, { from, header, index, receiver, payload }: Written): void {
+  #fill(slot: number, { from, header, index, receiver, payload: given }: Written): void {
     const thread = this.#thread;
+    const payload = given ?? NO_CARGO;
     const { words, mail } = thread;
     const block = this.#attachments.blockFor(payload.large);
     const at = thread.payloadWord(slot) - INLINE_WORD;
     mail.stamp.write(at);
     words[at + FROM_LOW] = from.low;
     words[at + FROM_HIGH] = from.high;
-    words[at + MESSAGE] = header;
+    words[at + MESSAGE] = given === undefined ? header | WITHOUT_PAYLOAD : header;
     words[at + PAYLOAD_BYTES] = payload.inline.length;
     words[at + ASK_THREAD] = 0;
     words[at + MESSAGE_INDEX] = index;

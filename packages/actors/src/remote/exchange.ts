@@ -252,6 +252,7 @@ export class Exchange {
     for (const parcel of peer.takeWaiting()) this.#returned(peer.id, parcel, 'notDelivered');
     this.#incoming.forget(peer);
     this.#watches.forget(peer);
+    this.#requests.forgetNode(peer);
     const exit = missing('nodeLost', `node ${peer.id} is gone`);
     for (const standIn of this.#standIns.ofPeer(peer)) this.#end(standIn, exit);
   }

@@ -2,7 +2,7 @@
  * Actors that a node starts or looks up on another one. request.ts has made the
  * stand-in; its mail waits until the answer has come.
  *
- * REQUEST-1: every request ends: with its actor, or with the end of its stand-in.
+ * REQUEST-1: every request ends: with its actor, or with the end of its stand-in or of its node.
  * REQUEST-2: an actor that was started for a stand-in which has ended meanwhile is killed.
  */
 import type { ExitReason } from '../contract/behaviour.js';
@@ -95,6 +95,12 @@ export class Requests {
   forget(standIn: StandIn): void {
     for (const [number, other] of this.#pending)
       if (other === standIn) this.#pending.delete(number);
+  }
+
+  /** A node is gone, and answers no more. Stand-ins of keys outlive it. */
+  forgetNode(peer: Peer): void {
+    for (const [number, standIn] of this.#pending)
+      if (standIn.peer === peer) this.#pending.delete(number);
   }
 
   /** Starts or finds an actor for another node, and answers. @returns the actor */

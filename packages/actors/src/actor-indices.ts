@@ -92,6 +92,11 @@ export class ActorIndices {
     throw new ActorsError('ACTORS_ACTORS_EXHAUSTED', text);
   }
 
+  /** How many of those have not come back. */
+  get systemTaken(): number {
+    return this.atomics.load(this.system + SYSTEM_ACTORS_USED) - this.systemQueue.count();
+  }
+
   /** Gives back an index whose block is free, unless its last generation has been. */
   give(thread: number, index: number, nextGeneration: number): void {
     if (nextGeneration >= this.sizes.generations) return;

@@ -100,7 +100,8 @@ export class Mover {
     const { woken, nodes } = this.#parts;
     // A courier has a stand-in as a sender, and one where it was looked for.
     const couriers = 1 + 2 * nodes().length;
-    return leakOf(woken.system, { Courier: couriers, Resident: PLACES.length + KEYS.length + 1 });
+    const actorsMax = { Courier: couriers, Resident: PLACES.length + KEYS.length + 1 };
+    return leakOf(woken.system, actorsMax, nodes().length);
   }
 
   async #choose(): Promise<void> {

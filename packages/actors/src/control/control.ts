@@ -131,9 +131,14 @@ export class Control implements SupervisedActors {
     this.#exchange = parts.place && this.#exchangeAt(parts.place);
   }
 
+  /** What `run` begins with, for who steps this by hand. */
+  startWorkers(): void {
+    this.#workers.start();
+  }
+
   /** Starts the workers and runs until `stop` has completed. */
   async run(): Promise<void> {
-    this.#workers.start();
+    this.startWorkers();
     await runLoop({
       sleeper: this.#sleeper,
       poller: this.#parts.poller,

@@ -2,6 +2,7 @@
  * The control thread of a stepped system, and the two directions of its port. Messages are copied
  * as a port copies them, and come in order.
  */
+import type { Threads } from '@ganglion/runtime/contract';
 import { Control } from '../control/control.js';
 import type { ControlParts } from '../control/control.js';
 import { ActorsError } from '../errors.js';
@@ -24,6 +25,8 @@ export interface SteppedControlParts {
   /** A message is in the port, in either direction. */
   readonly onPost: () => void;
   readonly place: ControlParts['place'];
+  /** With them it starts workers, and has successors started. */
+  readonly threads?: Threads | undefined;
 }
 
 /** See the file's header. */
@@ -40,7 +43,7 @@ export class SteppedControl {
   readonly #toMain: FromControl[] = [];
   readonly #onLeft: ((refusal: string | undefined) => void)[] = [];
 
-  constructor({ main, thread, takeWorker, onEvent, onPost, place }: SteppedControlParts) {
+  constructor({ main, thread, takeWorker, onEvent, onPost, place, threads }: SteppedControlParts) {
     const { memory, askTimeoutMs } = thread;
     const { checks, turnReportMs, turnLimitMs, ...rest } = actorSystemDefaults;
     const { stackMiB, workerHeapMiB, workerYoungHeapMiB } = rest;
@@ -67,7 +70,7 @@ export class SteppedControl {
         scheduling: schedulingDefaults,
       },
       thread,
-      threads: { cpuCount: 1, start: startsNone },
+      threads: threads ?? { cpuCount: 1, start: startsNone },
       workerEntry: new URL('none:'),
       post: (message) => {
         this.#toMain.push(structuredClone(message));
@@ -75,6 +78,7 @@ export class SteppedControl {
       },
       place,
     });
+    if (threads !== undefined) this.#control.startWorkers();
     this.ends = [
       { name: 'control', has: () => this.#controlHasWork(), step: () => this.#stepControl() },
       { name: 'news', has: () => this.#toMain.length > 0, step: () => this.#receive() },

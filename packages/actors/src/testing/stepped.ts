@@ -1,8 +1,8 @@
 /**
  * An actor system without threads: the main thread's, the control thread's and the workers' ends in
  * one thread, over the same shared memory and the same code, stepped by a test in the order that it
- * chooses (orders.ts chooses at random). Time is virtual. Workers are not lost and not watched, and
- * the system is not stopped.
+ * chooses (orders.ts chooses at random). Time is virtual. Its own workers are not lost and not
+ * watched, and the system is not stopped.
  */
 import type { HostArena } from '@ganglion/memory/contract';
 import { seededRandom } from '@ganglion/runtime';
@@ -73,6 +73,8 @@ export type SteppedOptions = Partial<Omit<MemorySizes, 'node'> & Scheduling> & {
   readonly onWake?: () => void;
   /** Its place in a cluster. @default none */
   readonly place?: ControlParts['place'];
+  /** Of workers that a test has in the place of `workers`, and that may be lost. @default none */
+  readonly threads?: ControlParts['threads'];
 };
 
 /** Sizes unless given. */
@@ -173,7 +175,7 @@ class Stepped implements SteppedSystem {
     const { behaviours: _, scheduler: __, tracer: ___, seed: ____, checks: _____, ...rest } =
       options;
     const { time = virtualTime(), machine: ______, onWake: _______, place, ...others } = rest;
-    const { arenas = [], ...given } = others;
+    const { arenas = [], threads: ________, ...given } = others;
     checkSizes(given);
     this.#arenas = arenas;
     const sizes: MemorySizes = { ...steppedDefaults, ...given, node: 0 };
@@ -283,7 +285,7 @@ class Stepped implements SteppedSystem {
   }
 
   #newControl(): SteppedControl {
-    const { place, onWake = () => undefined } = this.#options;
+    const { place, threads, onWake = () => undefined } = this.#options;
     return new SteppedControl({
       main: this.main,
       thread: this.#threadAt(CONTROL_THREAD, place && new RunQueue(this.memory.blockCount)),
@@ -291,6 +293,7 @@ class Stepped implements SteppedSystem {
       onEvent: (event) => this.events.push(event),
       onPost: onWake,
       place,
+      threads,
     });
   }
 

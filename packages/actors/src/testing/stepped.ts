@@ -172,13 +172,9 @@ class Stepped implements SteppedSystem {
   #nextWorker = 0;
 
   constructor(options: SteppedOptions) {
-    const { behaviours: _, scheduler: __, tracer: ___, seed: ____, checks: _____, ...rest } =
-      options;
-    const { time = virtualTime(), machine: ______, onWake: _______, place, ...others } = rest;
-    const { arenas = [], threads: ________, ...given } = others;
-    checkSizes(given);
+    const { time = virtualTime(), arenas = [], place } = options;
     this.#arenas = arenas;
-    const sizes: MemorySizes = { ...steppedDefaults, ...given, node: 0 };
+    const sizes: MemorySizes = { ...steppedDefaults, ...checkedSizes(options), node: 0 };
     this.#options = options;
     this.time = time;
     this.memory = new SystemMemory(sizes);
@@ -361,12 +357,20 @@ function mainEnd(thread: ActorThread): SteppedEnd {
   };
 }
 
+/** The options that are no numbers with a range. */
+const PARTS: readonly string[] = [
+  'behaviours', 'arenas', 'scheduler', 'tracer', 'seed', 'checks', 'time', 'machine', 'onWake',
+  'place', 'threads',
+] satisfies (keyof SteppedOptions)[];
+
 /** @throws ActorsError ACTORS_OPTION_INVALID */
-function checkSizes(given: Readonly<Record<string, unknown>>): void {
-  for (const [name, setting] of Object.entries(given)) {
+function checkedSizes(options: SteppedOptions): Partial<MemorySizes> {
+  const given = Object.entries(options).filter(([name]) => !PARTS.includes(name));
+  for (const [name, setting] of given) {
     if (!Object.hasOwn(steppedDefaults, name) && !Object.hasOwn(schedulingDefaults, name))
       throw new ActorsError('ACTORS_OPTION_INVALID', `a stepped system has no option ${name}`);
     // A test may want these scarcer than threads could work with.
     checkRange(name, setting, name === 'slots' || name === 'heapMiB' ? 1 : undefined);
   }
+  return Object.fromEntries(given);
 }

@@ -125,6 +125,11 @@ test.each<[string, (tape: Tape, x: Tensor) => Tensor, string]>([
       'all up to 1073741823',
   ],
   [
+    'a window of three axes',
+    (tape, x) => conv2d(tape, x, tape.input([3, 4]), { size: [1, 1, 1] as never }),
+    'conv2d: size is (1, 1, 1), it is (rows, columns); it was given (2, 7, 6, 3) and (3, 4)',
+  ],
+  [
     'padding as wide as a window',
     (tape, x) => maxPool2d(tape, x, { size: [3, 2], padding: [0, 2] }),
     "maxPool2d: padding (0, 2) is not below the window's size (3, 2)",

@@ -22,6 +22,7 @@ export function countWindows(
   }
   for (const [name, pair] of Object.entries({ size, stride, padding })) {
     checkArgument(`windows: ${name}`, pair, 'a list');
+    if (pair.length !== 2) fail(`${name} is ${formatShape(pair)}, it is (rows, columns)`);
   }
   const [[above, beside], [down, across]] = [padding, stride];
   if (!areFrom(1, [...size, ...stride]) || !areFrom(0, padding)) {

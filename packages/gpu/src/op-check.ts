@@ -16,6 +16,9 @@ import { checkView } from './view.js';
 
 /** What each operation asks of its values: their shapes and dtypes, and its own fields. */
 
+/** Edges that one operation may have. */
+export const MAX_EDGES = 65_537;
+
 /** @throws GpuError GPU_PROGRAM_INVALID for an id that the program has not. */
 export function valueAt(program: Program, id: ValueId, where: string): Program['values'][number] {
   const value = program.values[id];
@@ -347,6 +350,7 @@ export class OpCheck {
   }
 
   #edges(edges: readonly number[], rows: number): void {
+    if (edges.length > MAX_EDGES) this.#refuse(`${edges.length} edges, the limit is ${MAX_EDGES}`);
     const ascends = edges.every((edge, index) => {
       const previous = index === 0 ? 0 : (edges[index - 1] ?? Number.NaN);
       return Number.isSafeInteger(edge) && edge >= previous;

@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Program } from '../contract.js';
+import { MAX_EXPRESSION_STEPS, MAX_EXPRESSION_VALUES, MAX_ROW_FUNCTIONS } from '../expression.js';
+import { MAX_EDGES, OpCheck } from '../op-check.js';
 import { reluOp } from '../testing/operations.js';
 import { bindValue, encodeProgram, NATIVE_FORMAT } from './native-program.js';
 
@@ -25,6 +27,12 @@ describe('NATIVE_FORMAT is the format of program.h', () => {
     ['kUnbound', NATIVE_FORMAT.unbound],
     ['kPart', NATIVE_FORMAT.part],
     ['kMaxWords', NATIVE_FORMAT.maxWords],
+    ['kMaxValues', NATIVE_FORMAT.maxValues],
+    ['kMaxOps', NATIVE_FORMAT.maxOps],
+    ['kMaxEdges', MAX_EDGES],
+    ['kMaxMapValues', MAX_EXPRESSION_VALUES],
+    ['kMaxRegisters', MAX_EXPRESSION_STEPS],
+    ['kMaxRowFunctions', MAX_ROW_FUNCTIONS],
     ['kF32', NATIVE_FORMAT.dtypes.f32],
     ['kI32', NATIVE_FORMAT.dtypes.i32],
     ['kU8', NATIVE_FORMAT.dtypes.u8],
@@ -85,6 +93,31 @@ test('encodeProgram writes the scale of softmaxCrossEntropy as the bits of an f3
     ],
   });
   expect(Array.from(words.slice(8))).toEqual([5, 9, 0, 1, 2, 3, 0, 0, 0x3e800000]);
+});
+
+test.each([
+  ['values', 'values with its views and casts', program.values[0]],
+  ['ops', 'operations with its casts', { kind: 'cast', a: 0, out: 1 }],
+])('encodeProgram refuses more %s than the addon takes', (key, what, each) => {
+  const long = { values: [], ops: [], [key]: new Array(65_537).fill(each) };
+  expect(() => encodeProgram(long)).toThrow(expect.objectContaining({
+    code: 'GPU_NOT_SUPPORTED',
+    message: `the program takes 65537 ${what}, native kernels take 65536`,
+  }));
+});
+
+function checkShards(shards: number): void {
+  const values = [[1], [shards]].map((shape) => ({ shape, dtype: 'f32', role: 'input' } as const));
+  const edges = new Array<number>(shards + 1).fill(1).fill(0, 0, 1);
+  new OpCheck({ values, ops: [] }, 'sum').check({ kind: 'shardColumnSum', a: 0, out: 1, edges });
+}
+
+test('no valid operation has more edges than the addon takes', () => {
+  checkShards(65_536);
+  expect(() => checkShards(65_537)).toThrow(expect.objectContaining({
+    code: 'GPU_PROGRAM_INVALID',
+    message: 'sum: 65538 edges, the limit is 65537',
+  }));
 });
 
 test('encodeProgram refuses more words than the addon takes', () => {

@@ -27,6 +27,8 @@ interface NativeFormat {
   readonly unbound: number;
   readonly part: number;
   readonly maxWords: number;
+  readonly maxValues: number;
+  readonly maxOps: number;
   readonly dtypes: Readonly<Record<DType, number>>;
   readonly matmulFlags: Readonly<
     Record<'transposeA' | 'transposeB' | 'relu' | 'packed', number>
@@ -45,6 +47,8 @@ export const NATIVE_FORMAT: NativeFormat = Object.freeze({
   unbound: -1,
   part: -2,
   maxWords: 1 << 22,
+  maxValues: 65_536,
+  maxOps: 65_536,
   dtypes: Object.freeze({ f32: 0, i32: 1, u8: 2, bf16: 3, f16: 4, bool: 5 }),
   matmulFlags: Object.freeze({ transposeA: 1, transposeB: 2, relu: 4, packed: 8 }),
   ops: Object.freeze({
@@ -106,7 +110,8 @@ const NONE = -1;
 /**
  * The words of a valid program, with every place unbound; `run(words, words.length)` runs them once
  * `bindValue` was called for each value that is not a part.
- * @throws GpuError GPU_NOT_SUPPORTED for a program of more words than the addon takes.
+ * @throws GpuError GPU_NOT_SUPPORTED for more words, values or operations than the addon takes;
+ *   rewriting adds values and operations to those that were validated.
  */
 export function encodeProgram(program: Program): Int32Array {
   const ops = program.ops.map((op) => encodeOp(program, op));
@@ -115,12 +120,9 @@ export function encodeProgram(program: Program): Int32Array {
   const stridesAt = recordOf(program.values.length);
   const opsAt = stridesAt + strided.length * NATIVE_FORMAT.maxRank;
   const length = ops.reduce((sum, op) => sum + op.length, opsAt);
-  if (length > NATIVE_FORMAT.maxWords) {
-    throw new GpuError(
-      'GPU_NOT_SUPPORTED',
-      `the program takes ${length} words, native kernels take ${NATIVE_FORMAT.maxWords}`,
-    );
-  }
+  checkFits(program.ops.length, 'operations with its casts', NATIVE_FORMAT.maxOps);
+  checkFits(program.values.length, 'values with its views and casts', NATIVE_FORMAT.maxValues);
+  checkFits(length, 'words', NATIVE_FORMAT.maxWords);
   const words = new Int32Array(length);
   const { magic, version } = NATIVE_FORMAT;
   words.set([magic, version, program.values.length, program.ops.length, length, strided.length]);
@@ -145,6 +147,12 @@ export function bindValue(words: Int32Array, id: ValueId, arena: number, offset:
   const at = recordOf(id);
   words[at + VALUE.arena] = arena;
   words[at + VALUE.offset] = offset | 0;
+}
+
+function checkFits(count: number, what: string, limit: number): void {
+  if (count <= limit) return;
+  const message = `the program takes ${count} ${what}, native kernels take ${limit}`;
+  throw new GpuError('GPU_NOT_SUPPORTED', message);
 }
 
 function recordOf(id: ValueId): number {

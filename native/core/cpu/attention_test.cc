@@ -239,7 +239,7 @@ void scatter(int64_t columns) {
   forEachLevel([&](const Level& level) {
     std::vector<float> out(expected.size(), -7.0f);
     level.kernels->scatter({gradient.data(), indices.data(), out.data(), rows, columns, columns,
-                            3});
+                            3, {}});
     CHECK(differing(out, expected) == 0);
   });
 }

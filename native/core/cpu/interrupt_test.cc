@@ -181,12 +181,72 @@ void sumsOfShards() {
   leavesSum(windows, (2 + 4) * 512);
 }
 
+// One part of an operation, which no piece cuts, asks by itself: the last element is not reached.
+void leavesLast(const ProgramWords& program, size_t floats, float finished) {
+  Decoded decoded(program, floats);
+  std::fill(decoded.memory.begin(), decoded.memory.end(), 1.0f);
+  // What an index reads.
+  decoded.memory.front() = 0;
+  decoded.memory.back() = -1;
+  CHECK(decoded.pieces() == 1);
+  operationOf(decoded.op().kind).run(decoded.engine, decoded.op(), {0, 1, 0});
+  if (!CHECK(decoded.memory.back() != finished)) printf("  of %zu floats\n", floats);
+}
+
+void tallShards() {
+  constexpr int32_t kRows = 1 << 16;
+  ProgramWords sums;
+  sums.value({kRows, 64}, 0, 0);
+  sums.value({1, 64}, 0, 4 * 64 * kRows);
+  sums.op(OpKind::shardColumnSum, {0, 1, 2, 0, kRows});
+  leavesLast(sums, 64 * kRows + 64, kRows);
+  ProgramWords table;
+  table.value({1, 2}, 0, 4);
+  table.value({1}, 0, 0, kI32);
+  table.value({1, kRows, 2}, 0, 12);
+  table.op(OpKind::shardScatter, {0, 1, 2, 2, 0, 1});
+  leavesLast(table, 3 + 2 * kRows, 0);
+}
+
+// Of one sample: clearing it, many runs of it, and one long run.
+void gradientsOfViews() {
+  for (const auto [rows, length, inner] :
+       {std::array{1, 1, 1 << 17}, {1 << 10, 1 << 7, 1 << 7}, {1, 1 << 17, 1}}) {
+    const int32_t count = rows * length;
+    ProgramWords p;
+    p.value({1, count}, 0, 4);
+    p.value({1, inner}, 0, static_cast<uint32_t>(4 + 4 * count));
+    const int32_t step = inner == 1 ? 0 : 1;
+    p.op(OpKind::viewGradient, {0, 1, 0, rows, length, 1, 1, 1, 1, 1, 0, step, 0, 0, 0, 0, 0});
+    const int32_t sum = count / inner;
+    leavesLast(p, static_cast<size_t>(1 + count + inner), static_cast<float>(sum));
+  }
+}
+
+// Copies that are one run, however many rows their values have.
+void longCopies() {
+  constexpr int32_t kSide = 1 << 10, kCount = kSide * kSide;
+  ProgramWords view;
+  view.value({1, kSide, kSide}, 0, 0);
+  view.value({1, kSide, kSide}, 0, 4 * kCount);
+  view.op(OpKind::view, {0, 1, 0, kSide, kSide, 1, 1, 1, 1, 1, kSide, 1, 0, 0, 0, 0, 0});
+  leavesLast(view, 2 * kCount, 1);
+  ProgramWords joined;
+  joined.value({kSide, kSide}, 0, 0);
+  joined.value({2 * kSide, kSide}, 0, 4 * kCount);
+  joined.op(OpKind::concat, {0, 0, 1, 0});
+  leavesLast(joined, 3 * kCount, 1);
+}
+
 }  // namespace
 
 int main() {
   piecesOfPairs();
   piecesOfSmallProducts();
   sumsOfShards();
+  tallShards();
+  gradientsOfViews();
+  longCopies();
   piecesOfMaps();
   interruptions();
   CHECK(Workspace::liveBytes() == 0);

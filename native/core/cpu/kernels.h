@@ -152,6 +152,7 @@ struct ScatterTask {
   const int32_t* indices;
   float* out;
   int64_t rows, columns, stride, count;
+  Poll poll;
 };
 
 // qkv is (batch, tokens, 3 * heads * size). Heads of all samples are numbered sample by sample.
@@ -244,7 +245,8 @@ struct KernelTable {
   void (*bf16Matmul)(const Bf16MatmulTask& task);
   void (*shardMatmul)(const ShardMatmulTask& task);
   // out(columns) = the sum of a(rows,columns) over its rows, in the order of reduce.h.
-  void (*columnSum)(const float* a, int64_t stride, int64_t rows, int64_t columns, float* out);
+  void (*columnSum)(const float* a, int64_t stride, int64_t rows, int64_t columns, float* out,
+                    const Poll& poll);
   void (*map)(const MapTask& task);
   void (*softmaxCrossEntropy)(const SoftmaxTask& task);
   void (*argmax)(const float* a, int32_t* out, int64_t rows, int64_t columns);

@@ -74,8 +74,11 @@ void normalizeGradient(const NormalizeGradientTask& task) {
 
 // out = zeros, to which each row of gradient is added in the row that its index names.
 void scatter(const ScatterTask& task) {
+  Polling polling{task.poll};
+  const int64_t rowWork = (task.columns / kW + 1) * kFetchWork;
   for (int64_t row = 0; row < task.count; row++) {
     fill(task.out + row * task.stride, 0, task.columns);
+    if (polling.stopsAfter(rowWork)) return;
   }
   for (int64_t row = 0; row < task.rows; row++) {
     const int64_t index = task.indices[row];
@@ -84,5 +87,6 @@ void scatter(const ScatterTask& task) {
     float* out = task.out + index * task.stride;
     mapTwo(out, task.gradient + row * task.stride, out, task.columns,
            [](Vector sum, Vector x) { return add(sum, x); });
+    if (polling.stopsAfter(rowWork)) return;
   }
 }

@@ -1,6 +1,8 @@
 // When kernels ask whether they are to return at once (KERNELS-H1).
 
 constexpr int64_t kPollWork = 1 << 20;
+// What a vector counts as that may have to come from memory.
+constexpr int64_t kFetchWork = 32;
 
 // Counts multiply-adds, and asks after about a million of them.
 struct Polling {

@@ -82,10 +82,8 @@ void argmax(const float* a, int32_t* out, int64_t rows, int64_t columns) {
   }
 }
 
-// One vector of columns: lane l of the sum is a vector of its own.
-inline Vector columnSumVector(const float* a, int64_t stride, int64_t rows, int64_t count) {
-  Vector lanes[kSumLanes];
-  for (Vector& lane : lanes) lane = spread(0.0f);
+inline void addRows(const float* a, int64_t stride, int64_t rows, int64_t count,
+                    Vector (&lanes)[kSumLanes]) {
   if (count == kW) {
     int64_t row = 0;
     for (; row + kSumLanes <= rows; row += kSumLanes) {
@@ -100,15 +98,31 @@ inline Vector columnSumVector(const float* a, int64_t stride, int64_t rows, int6
       lane = add(lane, loadPart(a + row * stride, count, 0));
     }
   }
+}
+
+// One vector of columns: lane l of the sum is a vector of its own.
+inline Vector columnSumVector(const float* a, int64_t stride, int64_t rows, int64_t count,
+                              Polling& polling) {
+  Vector lanes[kSumLanes];
+  for (Vector& lane : lanes) lane = spread(0.0f);
+  // A multiple of the lanes, so that every row is added to the same one as without a pause.
+  constexpr int64_t kRows = 256 * kSumLanes;
+  for (int64_t row = 0; row < rows; row += kRows) {
+    const int64_t some = lesser(kRows, rows - row);
+    addRows(a + row * stride, stride, some, count, lanes);
+    if (polling.stopsAfter(some * kFetchWork)) break;
+  }
   for (int width = kSumLanes / 2; width > 0; width /= 2) {
     for (int i = 0; i < width; i++) lanes[i] = add(lanes[i], lanes[i + width]);
   }
   return lanes[0];
 }
 
-void columnSum(const float* a, int64_t stride, int64_t rows, int64_t columns, float* out) {
-  for (int64_t j = 0; j < columns; j += kW) {
+void columnSum(const float* a, int64_t stride, int64_t rows, int64_t columns, float* out,
+               const Poll& poll) {
+  Polling polling{poll};
+  for (int64_t j = 0; j < columns && !polling.stopped; j += kW) {
     const int64_t count = lesser(kW, columns - j);
-    storePart(out + j, columnSumVector(a + j, stride, rows, count), count);
+    storePart(out + j, columnSumVector(a + j, stride, rows, count, polling), count);
   }
 }

@@ -103,7 +103,7 @@ void softmaxNonFinite() {
 }
 
 void columnSums() {
-  for (int64_t rows : {0, 1, 7, 15, 16, 17, 33, 129}) {
+  for (int64_t rows : {0, 1, 7, 15, 16, 17, 33, 129, 4096, 8211}) {
     for (int64_t columns : {0, 1, 7, 8, 16, 17, 33}) {
       const std::vector<float> a = randomFloats(5, rows * columns);
       std::vector<float> expected;
@@ -116,7 +116,7 @@ void columnSums() {
       }
       forEachLevel([&](const Level& level) {
         std::vector<float> out(static_cast<size_t>(columns), -7.0f);
-        level.kernels->columnSum(a.data(), columns, rows, columns, out.data());
+        level.kernels->columnSum(a.data(), columns, rows, columns, out.data(), {});
         CHECK(differing(out, expected) == 0);
       });
     }

@@ -43,7 +43,8 @@ void runColumnSum(Engine& engine, const Op& op, const Piece& piece) {
     const Range rows = rowsOf(program, op, shard);
     engine.level->kernels->columnSum(a.f32() + rows.from * columns + part.from, columns,
                                      rows.size(), part.size(),
-                                     operand(program, op, 1).f32() + shard * columns + part.from);
+                                     operand(program, op, 1).f32() + shard * columns + part.from,
+                                     pollOf(engine, piece.lane));
   });
 }
 
@@ -71,6 +72,7 @@ void runScatter(Engine& engine, const Op& op, const Piece& piece) {
         .columns = part.size(),
         .stride = columns,
         .count = count,
+        .poll = pollOf(engine, piece.lane),
     });
   });
 }

@@ -64,6 +64,19 @@ void ViewLoop::eachRow(Range part, Each each) const {
   }
 }
 
+// What no piece cuts asks for the interrupt after so many elements, of which one that lies far from
+// the last takes 20 ns, or after so many bytes that follow each other.
+constexpr int64_t kPollElements = 1 << 15;
+constexpr int64_t kPollBytes = 1 << 21;
+
+// Calls each(range) for `most` of `count` at a time, until the call is interrupted.
+template <typename Each>
+void inStretches(const Poll& poll, int64_t count, int64_t most, Each each) {
+  for (int64_t from = 0; from < count && !poll.stopped(poll.lanes, poll.lane); from += most) {
+    each(Range{from, std::min(count, from + most)});
+  }
+}
+
 template <typename Element>
 void copyRun(const Element* from, int64_t step, int64_t length, Element* to) {
   if (step == 1) {
@@ -73,7 +86,7 @@ void copyRun(const Element* from, int64_t step, int64_t length, Element* to) {
   for (int64_t i = 0; i < length; i++) to[i] = from[i * step];
 }
 
-void addRun(const float* from, int64_t step, int64_t length, float* to) {
+inline void addRun(const float* from, int64_t step, int64_t length, float* to) {
   if (step == 1) {
     for (int64_t i = 0; i < length; i++) to[i] = to[i] + from[i];
     return;
@@ -89,7 +102,24 @@ Load loadView(const Engine& engine, const Op& op) {
 }
 
 template <typename Element>
-void copyView(const ViewLoop& loop, const Value& a, const Value& out, Range part) {
+void copyLongRuns(const ViewLoop& loop, const Value& a, const Value& out, Range part,
+                  const Poll& poll) {
+  const int64_t most = loop.step == 1 ? kPollBytes / int64_t{sizeof(Element)} : kPollElements;
+  for (int64_t row = part.from; row < part.to; row++) {
+    const auto* from = reinterpret_cast<const Element*>(a.data) + row / loop.rows * a.inner();
+    auto* to = reinterpret_cast<Element*>(out.data) + row * loop.length;
+    loop.eachRow({row % loop.rows, row % loop.rows + 1}, [&](int64_t at) {
+      inStretches(poll, loop.length, most, [&](Range some) {
+        copyRun(from + at + some.from * loop.step, loop.step, some.size(), to + some.from);
+      });
+    });
+  }
+}
+
+template <typename Element>
+void copyView(const ViewLoop& loop, const Value& a, const Value& out, Range part,
+              const Poll& poll) {
+  if (loop.length > kPollElements) return copyLongRuns<Element>(loop, a, out, part, poll);
   auto* to = reinterpret_cast<Element*>(out.data) + part.from * loop.length;
   while (part.from < part.to) {
     const auto* from = reinterpret_cast<const Element*>(a.data) + part.from / loop.rows * a.inner();
@@ -109,9 +139,10 @@ void runView(Engine& engine, const Op& op, const Piece& piece) {
   const Value& out = operand(engine.program, op, 1);
   if (out.elements == 0) return;
   const Range part = piece.of(a.sizes[0] * loop.rows);
-  if (out.width() == 4) copyView<uint32_t>(loop, a, out, part);
-  else if (out.width() == 2) copyView<uint16_t>(loop, a, out, part);
-  else copyView<uint8_t>(loop, a, out, part);
+  const Poll poll = pollOf(engine, piece.lane);
+  if (out.width() == 4) copyView<uint32_t>(loop, a, out, part, poll);
+  else if (out.width() == 2) copyView<uint16_t>(loop, a, out, part, poll);
+  else copyView<uint8_t>(loop, a, out, part, poll);
 }
 
 Load loadViewGradient(const Engine& engine, const Op& op) {
@@ -121,11 +152,35 @@ Load loadViewGradient(const Engine& engine, const Op& op) {
   return {elements, out.sizes[0], false};
 }
 
+// A sample is not cut into pieces, since its sums have one order. Inlined, it slows small ones.
+[[gnu::noinline]] void addLargeSample(const ViewLoop& loop, const float* from, float* to,
+                                      int64_t inner, const Poll& poll) {
+  inStretches(poll, inner, kPollElements,
+              [&](Range some) { std::fill_n(to + some.from, some.size(), 0.0f); });
+  if (loop.length == 0) return;
+  // Rows that are cut are taken one at a time, so the order is that of a small sample.
+  inStretches(poll, loop.rows, std::max(kPollElements / loop.length, int64_t{1}), [&](Range rows) {
+    inStretches(poll, loop.length, kPollElements, [&](Range some) {
+      loop.eachRow(rows, [&](int64_t at) {
+        addRun(from, loop.step, some.size(), to + at + some.from * loop.step);
+        from += some.size();
+      });
+    });
+  });
+}
+
 void runViewGradient(Engine& engine, const Op& op, const Piece& piece) {
   const ViewLoop loop(engine.program.views[op.viewAt]);
   const Value& gradient = operand(engine.program, op, 0);
   const Value& out = operand(engine.program, op, 1);
   const Range part = piece.of(out.sizes[0]);
+  if (std::max(out.inner(), loop.rows * loop.length) > kPollElements) {
+    for (int64_t b = part.from; b < part.to; b++) {
+      addLargeSample(loop, gradient.f32() + b * loop.rows * loop.length,
+                     out.f32() + b * out.inner(), out.inner(), pollOf(engine, piece.lane));
+    }
+    return;
+  }
   for (int64_t b = part.from; b < part.to; b++) {
     float* to = out.f32() + b * out.inner();
     const float* from = gradient.f32() + b * loop.rows * loop.length;
@@ -151,6 +206,11 @@ Load loadConcat(const Engine& engine, const Op& op) {
   return {0.5 * elements + 3 * static_cast<double>(rows), rows, false};
 }
 
+void copyLong(char* to, const char* from, size_t bytes, const Poll& poll) {
+  inStretches(poll, static_cast<int64_t>(bytes), kPollBytes,
+              [&](Range some) { std::copy_n(from + some.from, some.size(), to + some.from); });
+}
+
 void runConcat(Engine& engine, const Op& op, const Piece& piece) {
   const Value& a = operand(engine.program, op, 0);
   const Value& b = operand(engine.program, op, 1);
@@ -158,11 +218,18 @@ void runConcat(Engine& engine, const Op& op, const Piece& piece) {
   if (rows == 0) return;
   const size_t bytes = a.bytes / rows, more = b.bytes / rows;
   const Range part = piece.of(static_cast<int64_t>(rows));
-  for (auto row = static_cast<size_t>(part.from); row < static_cast<size_t>(part.to); row++) {
-    char* out = operand(engine.program, op, 2).data + row * (bytes + more);
-    memcpy(out, a.data + row * bytes, bytes);
-    memcpy(out + bytes, b.data + row * more, more);
+  const auto join = [&](auto copy) {
+    for (auto row = static_cast<size_t>(part.from); row < static_cast<size_t>(part.to); row++) {
+      char* out = operand(engine.program, op, 2).data + row * (bytes + more);
+      copy(out, a.data + row * bytes, bytes);
+      copy(out + bytes, b.data + row * more, more);
+    }
+  };
+  if (bytes + more <= kPollBytes) {
+    return join([](char* to, const char* from, size_t size) { memcpy(to, from, size); });
   }
+  const Poll poll = pollOf(engine, piece.lane);
+  join([&](char* to, const char* from, size_t size) { copyLong(to, from, size, poll); });
 }
 
 }  // namespace

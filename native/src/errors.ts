@@ -3,6 +3,7 @@ export type NativeErrorCode =
   | 'DEVICE_CODE_REFUSED'
   | 'DEVICE_FAILED'
   | 'DEVICE_GROUP_FAILED'
+  | 'DEVICE_LOST'
   | 'DEVICE_NOT_SUPPORTED'
   | 'DEVICE_OUT_OF_MEMORY'
   | 'NATIVE_ARENA_INVALID'
@@ -13,13 +14,14 @@ export type NativeErrorCode =
   | 'NATIVE_NOT_BUILT'
   | 'NATIVE_OUT_OF_RANGE'
   | 'NATIVE_PIN_FAILED'
-  | 'NATIVE_PROGRAM_MALFORMED';
+  | 'NATIVE_PROGRAM_MALFORMED'
+  | 'NATIVE_THREADS_INVALID';
 
 const BRAND = Symbol.for('@ganglion/native/NativeError');
 
 /**
- * The addon cannot be loaded. What the loaded addon throws are plain `TypeError`, `RangeError` and
- * `Error` objects with one of the other codes.
+ * The addon cannot be loaded, or ahead-of-time code is damaged. What the loaded addon throws are
+ * plain `TypeError`, `RangeError` and `Error` objects with a code.
  */
 export class NativeError extends Error {
   readonly code: NativeErrorCode;

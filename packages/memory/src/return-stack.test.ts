@@ -142,3 +142,20 @@ describe('closing under every interleaving (ACTORS-P1)', { timeout: 60_000 }, ()
     expect([...accepted].toSorted()).toEqual(['', '1', '1,2', '1,2,3', '1,3', '3']);
   });
 });
+
+it('RETURN-STACK-5, -6: an offer leaves a stack closed that was open for a moment', () => {
+  const { schedules } = explore({
+    wordCount: 16,
+    mayRace,
+    setup: (words) => void createReturnStacks(words, NODES).close(HEAD),
+    threads: [offers(1), (words, { note }) => {
+      const stacks = createReturnStacks(words, NODES);
+      stacks.reopen(HEAD);
+      for (const node of nodesFrom(stacks, stacks.close(HEAD))) note(node);
+    }],
+    check({ words, notes }) {
+      expect([words[HEAD], notes[1]]).toEqual([STACK_CLOSED, notes[0]]);
+    },
+  }, { preemptions: 3 });
+  expect(schedules).toBeGreaterThan(5);
+});

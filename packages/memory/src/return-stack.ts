@@ -104,8 +104,7 @@ export function createReturnStacks(words: Int32Array, nodes: NodeLayout): Return
     offer(head: number, node: number): number {
       for (;;) {
         const seen = words[head];
-        if (seen === STACK_CLOSED && atomics.load(head) === STACK_CLOSED)
-          return STACK_CLOSED;
+        if (seen === STACK_CLOSED) return offerList(head, node, node);
         words[link + node * strideWords] = seen;
         if (atomics.compareExchange(head, seen, node) === seen) return seen;
       }

@@ -253,9 +253,15 @@ describe('deaths in an exchange queue (ACTORS-P1)', { timeout: 60_000 }, () => {
 const inLine = (end: number, offsets: readonly number[]) => (word: number): boolean =>
   offsets.includes(word - LINES - 16 * end);
 
-/** Words on which producer 0 does not clear its intents. */
-const unclean = (words: Int32Array): Int32Array =>
-  withoutWrites(words, (word, value) => inLine(0, [3, 5])(word) && value === 0);
+/** Words on which producer 0 does not clear its intents, which is its write after a mark. */
+function unclean(words: Int32Array): Int32Array {
+  let before = 0;
+  return withoutWrites(words, (word) => {
+    const isAfterMark = before >= HOLDERS && before < RECORDS;
+    before = word;
+    return isAfterMark && inLine(0, [2, 4])(word);
+  });
+}
 /** Words on which consumer 0 does not say that it has read a record. */
 const silent = (words: Int32Array): Int32Array =>
   withoutWrites(words, (word, value) => inLine(2, [0])(word) && value % 2 === 0);

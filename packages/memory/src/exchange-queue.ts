@@ -19,11 +19,13 @@
  * EXCHANGE-QUEUE-4: before its compare-and-swap an end writes its intent: the position, and the
  * record that it expects there. After it the end marks that record as its own, clears the intent
  * before, and writes its hand. Intents alternate between two places, so that one stays until the
- * next compare-and-swap has made the mark visible.
+ * next compare-and-swap has made the mark visible. One is cleared by the position just passed, at
+ * which the record now in hand was not given: a death may leave that beside the next record.
  * EXCHANGE-QUEUE-5: so whether a dead end's compare-and-swap took place shows at any later time:
  * the cell says so; or an end that saw the record in that cell intends to take it from there; or
  * another end has marked the record. Looking in this order misses nothing, because a mover writes
- * its intent before it changes the cell and its mark before it gives up the intent.
+ * its intent before it changes the cell and its mark before it gives up the intent. Of an intent
+ * the position is read first, so that the record is never that of an earlier one, which was lost.
  * EXCHANGE-QUEUE-6: a cell's word comes round after capacity × 2^rounds operations, at least 2^30
  * × capacity ÷ (capacity + ends): a thread must not sleep inside a call for so long.
  *
@@ -196,7 +198,7 @@ class Hand {
     words[intent] = at;
     const next = state | (this.record ^ index);
     if (Atomics.compareExchange(words, this.cells + index, seen, next) !== seen) return false;
-    this.accept(record);
+    this.accept(at, record);
     return true;
   }
 
@@ -206,11 +208,11 @@ class Hand {
     this.write();
   }
 
-  private accept(record: number): void {
+  private accept(at: number, record: number): void {
     const { words } = this;
     words[this.memory.holders + record] = this.end + 1;
     this.intent ^= INTENT_WORDS;
-    words[this.line + INTENTS + this.intent + 1] = 0;
+    words[this.line + INTENTS + this.intent] = at;
     this.record = record;
     this.unread = this.end >= this.memory.producers;
     this.write();
@@ -226,7 +228,8 @@ class Hand {
   private settle(): void {
     const intent = this.line + INTENTS + this.intent;
     const record = this.words[intent + 1] - 1;
-    if (record >= 0 && this.wasGiven(this.words[intent])) this.accept(record);
+    const at = this.words[intent];
+    if (record >= 0 && this.wasGiven(at)) this.accept(at, record);
   }
 
   /** Whether the record in this hand was given to the cell at `at` (EXCHANGE-QUEUE-5). */
@@ -243,8 +246,8 @@ class Hand {
     for (let other = first; other < last; other++) {
       for (const offset of [0, INTENT_WORDS]) {
         const intent = this.memory.lines + other * LINE_WORDS + INTENTS + offset;
-        if (Atomics.load(words, intent + 1) !== this.record + 1) continue;
-        if (Atomics.load(words, intent) === position) return true;
+        if (Atomics.load(words, intent) !== position) continue;
+        if (Atomics.load(words, intent + 1) === this.record + 1) return true;
       }
     }
     const holder = Atomics.load(words, holders + this.record);

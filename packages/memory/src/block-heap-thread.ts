@@ -142,7 +142,7 @@ class ThreadEnd implements BlockHeapThread {
     const own = inside && Atomics.load(words, memory.owners + segment) === this.#index + 1;
     const next = (generation & ~STATE_MASK) | (own ? FREE : RETURNING);
     const at = this.#table + 2 * block;
-    if (!inside || (generation & STATE_MASK) !== LIVE
+    if (!inside || (generation | 0) !== generation || (generation & STATE_MASK) !== LIVE
       || Atomics.compareExchange(words, at, generation, next) !== generation) return false;
     if (own) {
       this.#keep(block, classOf(words[at + 1]));

@@ -144,3 +144,12 @@ test('a scope frees the rest, though one of its blocks was freed past it', () =>
   expect(() => scope.freeAll()).toThrow(coded('MEMORY_STALE_HANDLE'));
   expect([scope.blockCount, scope.allocatedBytes, allocator.allocatedBytes]).toEqual([0, 0, 0]);
 });
+
+test.each([0.5, 2 ** 32])('BLOCK-HEAP-2: a generation that is off by %d frees nothing', (off) => {
+  const heap = createBlockHeap(wordsOf(HEAP_END), HEAP);
+  const end = heap.thread(0);
+  const block = end.allocate(1);
+  const generation = heap.generation(block);
+  expect(end.tryFree(block, generation + off)).toBe(false);
+  expect(end.tryFree(block, generation)).toBe(true);
+});

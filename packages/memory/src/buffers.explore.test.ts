@@ -190,3 +190,14 @@ describe('seeded bugs', { timeout: 60_000 }, () => {
       .toThrow(/the check failed|threw/);
   });
 });
+
+it('BUFFER-1, -5: what a dead owner had is moved or freed, not both', () => {
+  const { schedules } = explore({
+    ...moving([transfer(0), (words, { note }) => note(open(words, 1).freeAll(OWNER))]),
+    check({ words, notes: [moved, [freed]] }) {
+      assert.equal(moved.length + freed, 1);
+      assert.equal(words[OWNERS], moved.at(0) ?? 0);
+    },
+  }, { preemptions: 2 });
+  expect(schedules).toBeGreaterThan(10);
+});

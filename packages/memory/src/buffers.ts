@@ -232,12 +232,16 @@ class BufferEnd implements BufferThread {
   freeAll(owner: number): number {
     checkOwner(owner);
     let count = 0;
-    const { heap } = this.#memory;
-    heap.eachLive(undefined, (block) => {
+    // The generation is from before the look at the owner: a later one may be the next owner's.
+    this.#memory.heap.eachLive(undefined, (block, generation) => {
       if (Atomics.load(this.#words, this.#ownerWord(block)) !== owner) return;
-      // After the owner: it may only just have come to that one.
-      this.free({ block, generation: heap.generation(block) });
-      count += 1;
+      try {
+        this.free({ block, generation });
+        count += 1;
+      } catch (error) {
+        // Who has its handle has moved it meanwhile.
+        if (!(error instanceof MemoryError)) throw error;
+      }
     });
     return count;
   }

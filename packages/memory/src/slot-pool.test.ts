@@ -295,3 +295,32 @@ describe('a slot pool under every interleaving (ACTORS-P1, ACTORS-O6)', { timeou
     expect(schedules).toBeGreaterThan(500);
   });
 });
+
+/** The slots that are free after an adoption by the successor of thread 0. */
+function adopted(pool: SlotPool, inHand: (end: SlotPoolThread, slot: number) => void): number[] {
+  const end = pool.thread(0);
+  end.openAdoption();
+  end.recirculate();
+  end.adopt(0, (slot) => inHand(end, slot));
+  // Bounded: a slot that is free twice makes a ring of the list.
+  return numbers(pool.count + 1).map(() => end.take()).filter((slot) => slot !== 0);
+}
+
+describe('SLOT-POOL-1: a successor does not adopt what it does for a slot in hand', () => {
+  it('gives another with it', () => {
+    const pool = newPool(2);
+    takeAll(pool.thread(0));
+    const free = adopted(pool, (end) => { for (const slot of [1, 2]) end.give(slot); });
+    expect(ascending(free)).toEqual([1, 2]);
+  });
+
+  it('takes another for it', () => {
+    const pool = newPool(3);
+    const dead = pool.thread(0);
+    dead.take();
+    dead.flush();
+    const kept = [1];
+    const free = adopted(pool, (end) => kept.push(end.take()));
+    expect(ascending([...kept, ...free])).toEqual([1, 2, 3]);
+  });
+});

@@ -101,7 +101,8 @@ export interface SlotPoolThread {
   recirculate(): void;
   /**
    * Frees the dead thread's free slots, and passes each slot that it had taken to `inHand`, which
-   * gives it back or keeps it: it is then held by this thread. Returns the number of both.
+   * gives it back or keeps it: it is then held by this thread. Returns the number of both. In a
+   * successor `inHand` does not take a slot once it has given one that is still to be passed.
    * @throws AssertionError in a successor that has taken or given a slot: it is not told from the
    *   dead one's
    */
@@ -294,18 +295,22 @@ class ThreadEnd implements SlotPoolThread {
     const isUnused = !this.hasRefilled && this.list[0] === 0;
     assert(isUnused || dead + 1 !== this.free, 'a successor adopts before it takes or gives');
     const present = queuedMark(this.memory);
+    const taken = TAKEN | (dead + 1);
+    const held: number[] = [];
     let found = 0;
     for (let slot = 1; slot <= this.usedAtOpen; slot++) {
       const holder = words[holderOf(this.memory, slot)];
-      if (holder === (TAKEN | (dead + 1))) {
-        // A successor's is right as it is, and who was sent the slot may be giving it back.
-        if (holder !== this.taken) words[holderOf(this.memory, slot)] = this.taken;
-        inHand(slot);
-      } else if (holder === dead + 1 || isLost(holder, present)) {
-        this.giveFree(slot);
-      } else {
-        continue;
-      }
+      if (holder === taken) held.push(slot);
+      if (holder !== dead + 1 && !isLost(holder, present)) continue;
+      this.giveFree(slot);
+      found += 1;
+    }
+    // After the walk: what `inHand` takes or gives in a successor looks like the dead one's.
+    for (const slot of held) {
+      if (words[holderOf(this.memory, slot)] !== taken) continue;
+      // A successor's is right as it is, and who was sent the slot may be giving it back.
+      if (taken !== this.taken) words[holderOf(this.memory, slot)] = this.taken;
+      inHand(slot);
       found += 1;
     }
     return found;

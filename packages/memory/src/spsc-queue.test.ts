@@ -74,3 +74,21 @@ describe('an spsc queue under every interleaving (ACTORS-P1)', { timeout: 60_000
     expect(() => explore(scenario(careless, consumer))).toThrow(/expected \[ 2, \+0 \]/);
   });
 });
+
+it('counts no fewer than none and no more than fit, while both ends work', () => {
+  const counts = new Set<number>();
+  explore({
+    wordCount: WORDS,
+    mayRace: (word) => word < RECORDS,
+    threads: [
+      (words, { note }) => note(createBoundedQueue(words, OPTIONS).count()),
+      (words) => {
+        const queue = createBoundedQueue(words, OPTIONS);
+        const [source, target] = [queue.producer(0), queue.consumer(0)];
+        for (const value of [1, 2, 3]) if (send(words, source, value)) receive(words, target);
+      },
+    ],
+    check: ({ notes }) => void counts.add(notes[0][0]),
+  }, { preemptions: 1 });
+  expect([...counts].filter((count) => count < 0 || count > OPTIONS.capacity)).toEqual([]);
+});

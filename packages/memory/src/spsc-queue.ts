@@ -44,9 +44,9 @@ export function openSpscConsumer(words: Int32Array, layout: SpscQueueLayout): Qu
   return new SpscConsumer(words, layout);
 }
 
-/** Records between the two words. */
+/** Records between the two words; `head` may have passed the `tail` that was seen. */
 export function countSpsc(words: Int32Array, word: number): number {
-  return (Atomics.load(words, word + TAIL) - Atomics.load(words, word + HEAD)) | 0;
+  return Math.max(0, (Atomics.load(words, word + TAIL) - Atomics.load(words, word + HEAD)) | 0);
 }
 
 class SpscProducer implements QueueProducer {

@@ -26,7 +26,7 @@
  * Threads: put and take may be called by every thread at any time.
  */
 import assert from 'node:assert/strict';
-import { MemoryError } from './errors.js';
+import { MemoryError, requireWords } from './errors.js';
 import { compileRoutines } from './routines/routines.js';
 import { atomicsOf } from './word-atomics.js';
 import type { WordAtomics } from './word-atomics.js';
@@ -93,7 +93,7 @@ const bound = new WeakMap<Int32Array, QueueRoutines>();
 
 /** Where a queue lies. */
 export interface IndexQueueLayout {
-  /** First word, a multiple of 16. */
+  /** First word. At a multiple of 16 its head and tail have cache lines of their own. */
   readonly word: number;
   /** Number of cells, a power of two from 2. Indices are below it. */
   readonly capacity: number;
@@ -127,10 +127,10 @@ export function indexQueueWords(capacity: number): number {
  * Operations over a queue. Zeroed words are an empty queue, so whoever comes first need not
  * initialise it.
  * @throws MemoryError MEMORY_OPTION_INVALID or MEMORY_LIMIT for a capacity that is not a power of
- * two in [2, 2^26].
+ * two in [2, 2^26], or a place that is not inside the words.
  */
 export function createIndexQueue(words: Int32Array, layout: IndexQueueLayout): IndexQueue {
-  const { capacity } = layout;
+  const { word, capacity } = layout;
   if (!(capacity >= 2) || !Number.isInteger(Math.log2(capacity))) {
     throw new MemoryError('MEMORY_OPTION_INVALID',
       `an index queue's capacity is ${capacity}, must be a power of two from 2`);
@@ -139,6 +139,11 @@ export function createIndexQueue(words: Int32Array, layout: IndexQueueLayout): I
     throw new MemoryError('MEMORY_LIMIT',
       `an index queue's capacity is ${capacity}, the limit is ${INDEX_QUEUE_CAPACITY_MAX}`);
   }
+  if (!Number.isSafeInteger(word) || word < 0) {
+    throw new MemoryError('MEMORY_OPTION_INVALID',
+      `an index queue's word is ${word}, must be an integer from 0`);
+  }
+  requireWords('an index queue', words, word + indexQueueWords(capacity));
   const routines = bound.get(words) ?? compileRoutines<QueueRoutines>(ROUTINES, { words });
   bound.set(words, routines);
   return new Ring(routines, atomicsOf(words), layout);

@@ -9,7 +9,9 @@ import { createBoundedQueue } from './bounded-queue.js';
 import { createBuffers } from './buffers.js';
 import { createCacheAlignedArray } from './cache-aligned-array.js';
 import { createHostArena } from './host-arena.js';
+import { createIndexQueue } from './index-queue.js';
 import { createSlab, slabWords } from './slab.js';
+import { createSlotPool } from './slot-pool.js';
 
 const classes = [{ sizeBytes: 64, count: 4 }];
 const SLAB = { classes, control: 0, data: slabWords(classes).control };
@@ -23,6 +25,9 @@ test.each<readonly [string, (words: Int32Array) => unknown]>([
   ['a bounded queue of 256 records', (words) => createBoundedQueue(words, {})],
   ['a slab', (words) => createSlab(words, SLAB)],
   ['a block heap', (words) => createBlockHeap(words, HEAP).thread(0)],
+  ['an index queue', (words) => createIndexQueue(words, { word: 0, capacity: 64 })],
+  ['a slot pool', (words) =>
+    createSlotPool(words, { count: 1, slots: 0, strideWords: 4, linkWord: 0, control: 16 })],
 ])('%s is refused where it does not fit', (what, make) => {
   expect(() => make(wordsOf(64)))
     .toThrow(new RegExp(`^${what} ends at word \\d+, the limit is 64`));
@@ -152,4 +157,9 @@ test.each([0.5, 2 ** 32])('BLOCK-HEAP-2: a generation that is off by %d frees no
   const generation = heap.generation(block);
   expect(end.tryFree(block, generation + off)).toBe(false);
   expect(end.tryFree(block, generation)).toBe(true);
+});
+
+test.each([undefined, NaN, -16, 0.5])('an index queue does not begin at word %s', (word) => {
+  expect(() => createIndexQueue(wordsOf(64), { word: word as number, capacity: 2 }))
+    .toThrow(coded('MEMORY_OPTION_INVALID'));
 });

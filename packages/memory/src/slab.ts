@@ -142,8 +142,7 @@ function checkClasses(classes: readonly SlabClass[]): void {
   }
 }
 
-function checkPlaces({ classes, control, data }: SlabLayout): void {
-  const sizes = slabWords(classes);
+function checkPlaces({ control, data }: SlabLayout, sizes: ReturnType<typeof slabWords>): void {
   const areLines = [control, data].every(isLineStart);
   if (areLines && (control + sizes.control <= data || data + sizes.data <= control)) return;
   throw new MemoryError('MEMORY_OPTION_INVALID',
@@ -153,9 +152,10 @@ function checkPlaces({ classes, control, data }: SlabLayout): void {
 
 /** @throws MemoryError MEMORY_OPTION_INVALID or MEMORY_LIMIT for a layout that is not possible. */
 export function createSlab(words: Int32Array, layout: SlabLayout): Slab {
-  checkClasses(layout.classes);
-  checkPlaces(layout);
+  const sizes = slabWords(layout.classes);
+  checkPlaces(layout, sizes);
   let { control, data } = layout;
+  requireWords('a slab', words, Math.max(control + sizes.control, data + sizes.data));
   const shelves = layout.classes.map(({ sizeBytes, count }): Shelf => {
     const strideWords = sizeBytes / 4;
     const slots = data - strideWords;
@@ -165,7 +165,6 @@ export function createSlab(words: Int32Array, layout: SlabLayout): Slab {
     data += strideWords * count;
     return { sizeBytes, count, pool, generations, slots, strideWords };
   });
-  requireWords('a slab', words, Math.max(control, data));
   return Object.freeze(new Shelves(words, shelves));
 }
 

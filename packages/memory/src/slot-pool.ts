@@ -24,7 +24,7 @@
  * read by anybody; another thread's words may change under the reader.
  */
 import assert from 'node:assert/strict';
-import { MemoryError } from './errors.js';
+import { MemoryError, requireWords } from './errors.js';
 import { createIndexQueue, indexQueueCapacity, indexQueueWords } from './index-queue.js';
 import { holderOf, putChunk, QUEUED, queuedMark, takeChunk, useNewSlots } from './slot-chunks.js';
 import type { PoolMemory } from './slot-chunks.js';
@@ -132,8 +132,16 @@ export interface SlotPool {
   passes(thread: number): number;
 }
 
-/** Words of control memory that a pool of `count` slots needs. */
+/** Words of control memory that a pool of `count` slots needs. @throws as `createSlotPool` */
 export function slotPoolWords(count: number): number {
+  if (!Number.isSafeInteger(count) || count < 1) {
+    throw new MemoryError('MEMORY_OPTION_INVALID',
+      `a slot pool's count is ${count}, must be an integer from 1`);
+  }
+  if (count > SLOT_COUNT_MAX) {
+    throw new MemoryError('MEMORY_LIMIT',
+      `a slot pool's count is ${count}, the limit is ${SLOT_COUNT_MAX}`);
+  }
   const queue = indexQueueWords(indexQueueCapacity(count + 1));
   return LINE_WORDS + PASS_WORDS + queue + 2 * tableWords(count);
 }
@@ -145,24 +153,19 @@ function tableWords(count: number): number {
 
 /**
  * A pool over zeroed words (a zeroed pool has all its slots free and untouched).
- * @throws MemoryError MEMORY_LIMIT for more slots than SLOT_COUNT_MAX, MEMORY_OPTION_INVALID for
- * none.
+ * @throws MemoryError MEMORY_LIMIT for more slots than SLOT_COUNT_MAX or than the words hold,
+ * MEMORY_OPTION_INVALID for none.
  */
 export function createSlotPool(words: Int32Array, layout: SlotPoolLayout): SlotPool {
   const { count, control, holderWord } = layout;
-  if (!Number.isSafeInteger(count) || count < 1) {
-    throw new MemoryError('MEMORY_OPTION_INVALID',
-      `a slot pool's count is ${count}, must be an integer from 1`);
-  }
-  if (count > SLOT_COUNT_MAX) {
-    throw new MemoryError('MEMORY_LIMIT',
-      `a slot pool's count is ${count}, the limit is ${SLOT_COUNT_MAX}`);
-  }
+  const controlEnd = control + slotPoolWords(count);
   const keep = layout.keep ?? 1;
   if (!Number.isInteger(keep) || keep < 1 || keep > SLOT_KEEP_MAX) {
     throw new MemoryError('MEMORY_OPTION_INVALID',
       `a slot pool's keep is ${keep}, must be an integer from 1 to ${SLOT_KEEP_MAX}`);
   }
+  const slotsEnd = layout.slots + (count + 1) * layout.strideWords;
+  requireWords('a slot pool', words, Math.max(controlEnd, slotsEnd));
   const capacity = indexQueueCapacity(count + 1);
   const queueEnd = control + LINE_WORDS + PASS_WORDS + indexQueueWords(capacity);
   const shared: PoolMemory = {

@@ -54,4 +54,10 @@ describe('a host arena', () => {
     expect(() => attachHostArena({ ...arena, sizeBytes: 64 })).toThrow(
       'arena 1 says 64 bytes, its memory has 65536');
   });
+
+  it('refuses to attach an arena that has come as JSON', () => {
+    const arena = createHostArena({ id: 1, sizeBytes: 65_536 });
+    expect(() => attachHostArena(JSON.parse(JSON.stringify(arena)) as typeof arena))
+      .toThrow('arena 1 has come without its memory');
+  });
 });

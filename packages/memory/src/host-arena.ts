@@ -77,9 +77,9 @@ export function createHostArena(options: HostArenaOptions): HostArena {
 export function attachHostArena(arena: HostArena): HostArena {
   const { id, sizeBytes, memory } = arena;
   checkId(id);
-  if (typeof memory !== 'object' || memory === null)
+  if (!(memory?.buffer instanceof SharedArrayBuffer))
     throw new MemoryError('MEMORY_OPTION_INVALID', `arena ${id} has come without its memory`);
-  if (!(memory.buffer instanceof SharedArrayBuffer) || memory.buffer.byteLength !== sizeBytes) {
+  if (memory.buffer.byteLength !== sizeBytes) {
     throw new MemoryError('MEMORY_OPTION_INVALID',
       `arena ${id} says ${sizeBytes} bytes, its memory has ${memory.buffer.byteLength}`);
   }

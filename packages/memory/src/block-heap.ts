@@ -23,7 +23,7 @@
  * segment is owned.
  * BLOCK-HEAP-4: a thread that ends anywhere stops nobody. A new end for its index finds its
  * segments by their owner words and its free blocks as the complement of the others. Lost is at
- * most the one block that it was allocating or freeing.
+ * most the one block that it was allocating, freeing or taking from its return stack.
  * BLOCK-HEAP-5: only the owner removes from its return stack, one block at a time. With a single
  * remover a compare-and-swap of the head has no ABA.
  *

@@ -366,7 +366,7 @@ export const ActorRelations = struct(16, {
   news: 'i32',
   /** Ends in the list that are of no use any more, about. */
   garbage: 'i32',
-  /** Ends that the last sweep kept. */
+  /** Ends that the last sweep kept; above them the thread of RELATION-INDEX-2. */
   kept: 'u32',
 });
 

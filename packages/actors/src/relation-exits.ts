@@ -5,6 +5,7 @@
 import { indexOfId } from './actor-id.js';
 import { exitWord, isSameExit } from './exit-event.js';
 import { ActorRelations, Relation } from './layouts.js';
+import type { RelationIndex } from './relation-index.js';
 import type { RelationRecords } from './relation-records.js';
 import { Flag, listedBit, queuerOf, receiverOf, withQueuer } from './relation-state.js';
 import type { RelationTelling } from './relation-telling.js';
@@ -19,11 +20,13 @@ const NO_EVENT = 0;
 export class RelationExits {
   readonly records: RelationRecords;
   private readonly telling: RelationTelling;
+  private readonly index: RelationIndex;
   private readonly words: Int32Array;
 
-  constructor(telling: RelationTelling) {
+  constructor(telling: RelationTelling, index: RelationIndex) {
     this.records = telling.records;
     this.telling = telling;
+    this.index = index;
     this.words = telling.records.words;
   }
 
@@ -31,6 +34,7 @@ export class RelationExits {
   exited(id: IdWords, exit: number): void {
     const head = this.records.head(indexOfId(id.low));
     if (Atomics.load(this.words, head + ends) !== 0) {
+      this.index.forget(head);
       const first = this.records.lists.takeInOrder(head + ends);
       this.settle(id, first, exit, false);
     }
@@ -41,6 +45,7 @@ export class RelationExits {
   exitedForMonitors(id: IdWords, exit: number): void {
     const { lists } = this.records;
     const head = this.records.head(indexOfId(id.low)) + ends;
+    this.index.forget(head - ends);
     for (let node = lists.takeInOrder(head); node !== 0;) {
       const next = lists.next(node);
       const isLink = (this.records.stateOf(node >> 1) & Flag.isLink) !== 0;
@@ -57,6 +62,7 @@ export class RelationExits {
     const head = this.records.head(indexOfId(id.low));
     const last = this.records.lists.close(head + ends);
     if (last > 0) {
+      this.index.forget(head);
       this.settle(id, this.records.lists.inOrder(last), exit, true);
       Atomics.store(this.words, head + garbage, 0);
       this.words[head + kept] = 0;

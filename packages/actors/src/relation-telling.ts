@@ -6,6 +6,7 @@ import { indexOfId } from './actor-id.js';
 import { ActorRelations } from './layouts.js';
 import type { Notices } from './notices.js';
 import { Signal } from './phases.js';
+import { KEPT_MASK } from './relation-index.js';
 import { RelationRecords } from './relation-records.js';
 import type { RecordsParts } from './relation-records.js';
 import {
@@ -108,7 +109,7 @@ export class RelationTelling {
   discarded(id: IdWords): void {
     const head = this.records.head(indexOfId(id.low));
     const useless = 1 + Atomics.add(this.words, head + garbage, 1);
-    if (2 * useless > this.words[head + kept])
+    if (2 * useless > (this.words[head + kept] & KEPT_MASK))
       this.notices.signal(id.low, id.high, Signal.related);
   }
 }

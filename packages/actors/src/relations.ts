@@ -37,6 +37,7 @@ import { MAX_RELATIONS } from './limits.js';
 import type { Notices } from './notices.js';
 import { Signal } from './phases.js';
 import { RelationExits } from './relation-exits.js';
+import { KEPT_MASK, RelationIndex } from './relation-index.js';
 import type { RecordsParts, RelationRecords } from './relation-records.js';
 import {
   Flag, listedBit, queuerOf, receiverOf, withMaker, withoutQueuer, withQueuer,
@@ -79,11 +80,13 @@ export class Relations {
   readonly telling: RelationTelling;
   readonly #words: Int32Array;
   readonly #notices: Notices;
+  readonly #index: RelationIndex;
 
   constructor(parts: RecordsParts, notices: Notices) {
     this.telling = new RelationTelling(parts, notices);
     this.records = this.telling.records;
-    this.exits = new RelationExits(this.telling);
+    this.#index = new RelationIndex(this.records);
+    this.exits = new RelationExits(this.telling, this.#index);
     this.#words = parts.words;
     this.#notices = notices;
   }
@@ -168,8 +171,9 @@ export class Relations {
   #links(own: IdWords, other?: IdWords): readonly number[] {
     const { records } = this;
     const found: number[] = [];
-    let node = Atomics.load(this.#words, records.head(indexOfId(own.low)) + ends);
-    for (; node > 0; node = records.lists.next(node)) {
+    const head = records.head(indexOfId(own.low));
+    const nodes = other ? this.#index.endsWith(head, other) : this.#index.endsOf(head);
+    for (const node of nodes) {
       const state = records.stateOf(node >> 1);
       if ((state & Flag.alive) === 0 || (state & Flag.isLink) === 0) continue;
       if (queuerOf(state) !== 0 && receiverOf(state) !== (node & 1)) continue;
@@ -275,7 +279,8 @@ export class Relations {
     const { lists } = this.records;
     const head = this.records.head(indexOfId(id.low));
     const useless = Atomics.load(this.#words, head + garbage);
-    if (2 * useless <= this.#words[head + kept]) return;
+    if (2 * useless <= (this.#words[head + kept] & KEPT_MASK)) return;
+    this.#index.forget(head);
     let useful = 0;
     for (let node = lists.takeInOrder(head + ends); node !== 0;) {
       const next = lists.next(node);

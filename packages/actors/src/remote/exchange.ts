@@ -147,7 +147,10 @@ export class Exchange {
         this.#bonds.leave(standIn);
         this.#standIns.unbind(standIn, exit);
       },
-      end: (standIn, exit) => this.#end(standIn, exit),
+      end: (standIn, exit) => {
+        this.#bonds.leave(standIn);
+        this.#end(standIn, exit);
+      },
     });
   }
 

@@ -359,3 +359,19 @@ test('LETTER-1: mail that went through a name of a third node comes back that wa
   await nodes.settle();
   expect(await settled(nodes, crier.ask.back())).toBe(1);
 });
+
+test('BOND-4: a link to a name ends on both nodes when another behaviour gets it', async () => {
+  const nodes = cluster('a', 'b');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const tally = b.spawn(0, Tally);
+  await settled(nodes, b.registerInCluster('tally', tally));
+  const keeper = a.spawn(0, Keeper);
+  keeper.tell.link({ tally: a.actorInCluster('tally', Tally) });
+  await nodes.settle();
+  nodes.change('b', 'suspect');
+  await pass(nodes, 2_000, 500);
+  await settled(nodes, a.registerInCluster('tally', a.spawn(0, Keeper)));
+  nodes.change('b', 'alive');
+  await nodes.settle();
+  expect([keeper.alive, tally.alive]).toEqual([false, true]);
+});

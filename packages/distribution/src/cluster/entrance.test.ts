@@ -4,6 +4,7 @@ import { DistributionError } from '../errors.js';
 import { ClusterMachines } from '../fixtures/cluster-machines.js';
 import { seeds } from './discovery.js';
 import { Entrance } from './entrance.js';
+import { NodeDisk } from './node-disk.js';
 
 it('ENTRANCE-1: a member that still opens its log helps nobody to found a cluster', async () => {
   const machines = new ClusterMachines({ bootstrap: { expect: 2 }, joinMs: 5_000 });
@@ -84,6 +85,21 @@ it('REGISTRY-2: takes the highest count of starts, though another member let it 
   heard.mockRestore();
   await machines.time.run(1_000);
   expect([b.start, a.nodes()[1]]).toMatchObject([5, { start: 5, state: 'alive' }]);
+});
+
+it('ENTRANCE-1: who has heard of its earlier starts founds nothing', async () => {
+  const machines = new ClusterMachines({ bootstrap: true, joinMs: 2_000 });
+  const { failed } = Entrance.prototype;
+  const written = vi.spyOn(NodeDisk.prototype, 'write');
+  const failure = vi.spyOn(Entrance.prototype, 'failed');
+  // A member that was not there at first answers, while the others turn out to be absent.
+  failure.mockImplementationOnce(function fail(this: Entrance, address, error) {
+    failed.call(this, address, error);
+    this.receive({ kind: 'earlierStarts', boot: written.mock.calls[0]?.[0].boot ?? '', starts: 1 });
+  });
+  const joined = machines.pass(machines.join('a').then(({ id }) => id))
+    .finally(() => [written, failure].forEach((spy) => spy.mockRestore()));
+  await expect(joined).rejects.toMatchObject({ code: 'DISTRIBUTION_CLUSTER_UNREACHABLE' });
 });
 
 it('takes an option that is undefined as not given', async () => {

@@ -4,7 +4,8 @@
  *
  * ENTRANCE-1 (CLUSTER-C1): a node founds only after each address that it asked has said that it has
  *   no cluster, or cannot be reached; not while a member without a leader says that it has one,
- *   discovery fails, an address is none, or who is there refuses the handshake.
+ *   discovery fails, an address is none, or who is there refuses the handshake; and not after a
+ *   member has told it of earlier starts.
  */
 import { RuntimeError, textOf } from '@ganglion/runtime';
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
@@ -166,7 +167,8 @@ export class Entrance {
     }
     const isAnswered = !seedList.hasFailed &&
       this.#addresses.every((address) => this.#settled.has(address));
-    return isAnswered && this.#joined === undefined && this.#seekers.followers >= founders;
+    const hasMetMember = this.#joined !== undefined || this.#earlierStarts > 0;
+    return isAnswered && !hasMetMember && this.#seekers.followers >= founders;
   }
 
   #unreachable(waitedMs: number): DistributionError {

@@ -17,9 +17,15 @@ export const Signal = Object.freeze({
   killed: 4,
   shutdown: 8,
   normal: 16,
-  /** Something about its relations: news, or many that are over. */
+  /** Anything about its relations: news of either kind, or many that are over. */
   related: 32,
+  /** No more than news of a monitor, or of a link (NEWS-4). */
+  monitorNews: 64,
+  linkNews: 128,
 });
+
+/** The bits about an actor's relations. */
+export const RELATED: number = Signal.related | Signal.monitorNews | Signal.linkNews;
 
 /**
  * Bits for the control thread. `death`: the exit was a worker's death. `queued`: the actor is in

@@ -66,14 +66,14 @@ export class RelationTelling {
     const index = indexOfId(receiver.low);
     this.notices.enter(index);
     let queues = false;
-    records.change(node >> 1, (state) => {
+    const before = records.change(node >> 1, (state) => {
       const to = next(state);
       queues = queuerOf(state) === 0 && queuerOf(to) !== 0;
       return to;
     });
     if (queues) records.news.push(records.head(index) + news, node);
-    const isThere = !queues ||
-      this.notices.setSignals(receiver.low, receiver.high, Signal.related);
+    const signal = (before & Flag.isLink) === 0 ? Signal.monitorNews : Signal.linkNews;
+    const isThere = !queues || this.notices.setSignals(receiver.low, receiver.high, signal);
     if (!isThere) this.drop(records.head(index), receiver);
     this.notices.leave();
   }

@@ -676,6 +676,28 @@ describe('a handler that awaits', () => {
     expect(system.workers[0].hasWork).toBe(false);
   });
 
+  test.each(['monitor', 'link'] as const)('NEWS-4: news of a %s wait unread', async (relate) => {
+    begin({ relations: 128, maxActors: 128 });
+    const one = watcher();
+    const others = Array.from({ length: 100 }, () => system.spawn(1, Shared));
+    let go: () => void = vi.fn<() => void>();
+    await run(one, (self) => {
+      for (const other of others) self[relate](other);
+      return new Promise<void>((resolve) => { go = resolve; });
+    });
+    const steps = vi.spyOn(system.workers[0].thread.relations, 'nextNews');
+    for (const other of others) {
+      system.exit(other, 'killed');
+      for (const worker of [1, 0]) system.step(worker);
+    }
+    go();
+    await system.settle();
+    expect(told().map((line) => Number(line.split(' ')[1]))).toEqual(
+      others.map(({ id }) => id.index),
+    );
+    expect(steps).toHaveBeenCalledTimes(others.length);
+  });
+
   test('LIVES-4: cannot unlink what a later incarnation has linked', async () => {
     const [one, other] = [supervised(Watcher), plain()];
     await system.settle();

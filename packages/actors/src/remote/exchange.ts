@@ -12,7 +12,7 @@ import { indexOfId } from '../actor-id.js';
 import type { Neighbour } from '../contract/cluster.js';
 import { settleDoubt } from '../doubt.js';
 import { ActorBlock } from '../layouts.js';
-import { EXITS, Signal } from '../phases.js';
+import { EXITS, RELATED, Signal } from '../phases.js';
 import type { Doubt, ReplyInDoubt } from '../protocol.js';
 import { isUnsent } from '../reply-in-doubt.js';
 import type { IdWords } from '../spawn.js';
@@ -269,7 +269,7 @@ export class Exchange {
     if (this.#watches.look(index)) return;
     const standIn = this.#standIns.at(index) ?? this.#begin(index, bits);
     if (standIn === undefined) return;
-    if ((bits & Signal.related) !== 0) this.#bonds.look(standIn);
+    if ((bits & RELATED) !== 0) this.#bonds.look(standIn);
     if ((bits & EXITS) !== 0) this.#standIns.signal(standIn, bits & EXITS);
     if (words[block + plain.scheduled] === 0 && mail.hasMail(block)) mail.schedule(index, block);
     if (standIn.actor === undefined) this.clusterActors.routes.look(standIn);

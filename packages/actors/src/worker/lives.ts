@@ -28,7 +28,7 @@ import { createFinalEnd, failureText, freeDetail } from '../final-end.js';
 import type { FinalEnd } from '../final-end.js';
 import { ActorBlock } from '../layouts.js';
 import {
-  CONTROL_THREAD, EXITED, exitOf, EXITS, Phase, reasonNumber, reasonOf, Report, Signal,
+  CONTROL_THREAD, EXITED, exitOf, EXITS, Phase, reasonNumber, reasonOf, RELATED, Report, Signal,
 } from '../phases.js';
 import { endUnanswered, refuseRequest } from '../reply.js';
 import { hasFollowers, moveToFollower } from '../series.js';
@@ -124,7 +124,7 @@ export class Lives {
     // Neither an init nor what waits for a signal may run.
     if (this.words[block + EPOCH] !== 0 && isFenced(this.thread, block)) bits |= Signal.killed;
     this.signalled(index, block, bits);
-    if ((bits & Signal.related) !== 0) this.news.look(index);
+    if ((bits & RELATED) !== 0) this.news.look(index, bits);
     notices.handledSignals();
   }
 

@@ -9,6 +9,8 @@
  *   synchronous: a promise is an error.
  * NEWS-3 (ACTORS-S3): news cost a reduction each. The rest of many waits for the next pass, and
  *   messages may come between.
+ * NEWS-4: news that must wait are no reason to walk those that wait already. Their signal says of
+ *   what kind they are; what a death leaves in doubt, and a sweep, are signalled as `related`.
  */
 import type { ExitReason } from '../contract/behaviour.js';
 import type { DownEvent, ExitNews } from '../contract/relations.js';
@@ -65,11 +67,14 @@ export class NewsTurns {
     this.#end = end;
   }
 
-  /** Handles the signal `related`. */
-  look(index: number): void {
+  /** Handles the signals about relations. */
+  look(index: number, bits: number): void {
     const block = this.#blockOf(index);
     const isOwn = Atomics.load(this.#words, block + word.owner) === this.#thread.index;
     if (!isOwn || Atomics.load(this.#words, block + word.phase) === Phase.free) return;
+    const program = this.#thread.programs[this.#words[block + plain.behaviour]];
+    const mayEnd = (bits & Signal.linkNews) !== 0 && program?.code.exited === undefined;
+    if ((bits & Signal.related) === 0 && !mayEnd && !this.#isListening(block)) return;
     this.#thread.relations.sweep(this.#idOf(block));
     this.run(index);
   }
@@ -127,6 +132,10 @@ export class NewsTurns {
     const { relations } = this.#thread;
     if (relations.isEnded(node) || (relations.isLink(node) && code.exited === undefined))
       return true;
+    return this.#isListening(block);
+  }
+
+  #isListening(block: number): boolean {
     const isRunning = Atomics.load(this.#words, block + word.phase) === Phase.running;
     return isRunning && this.#words[block + plain.activation] === 0;
   }

@@ -607,6 +607,18 @@ describe('a timer goes with its actor', () => {
     expect(log.map((line) => line.split(' ')[2])).toEqual(['0', '1', '2', '3', '4']);
   });
 
+  test('those that became due on the way come in order of their due times', async () => {
+    const one = clockwork();
+    for (const [n, ms] of [30, 10, 20, 10].entries()) one.tell.after({ ms, n });
+    await system.settle();
+    const { actorTimers } = system.workers[WORKER].thread;
+    actorTimers.forget(one.id.index);
+    await live(40);
+    actorTimers.rearm(one.id.index);
+    await live(1);
+    expect(log.map((line) => line.split(' ')[2])).toEqual(['1', '3', '2', '0']);
+  });
+
   test('TIMERS-5: a successor of a dead worker is called for what was not delivered', async () => {
     const one = clockwork();
     one.tell.after({ ms: 10, n: 1 });

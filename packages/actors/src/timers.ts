@@ -152,9 +152,13 @@ export class ActorTimers {
 
   /** Makes the calls of an actor that this thread has come to own, by a hand-over or a death. */
   rearm(index: number): void {
-    const words = this.words;
-    for (const record of this.records.list(index)) {
-      const at = this.records.at(record);
+    const { words, records } = this;
+    if (!records.hasAny(index)) return;
+    // Those that are overdue come in the order of their calls.
+    const byDue = (one: number, other: number): number =>
+      this.due(records.at(one)) - this.due(records.at(other));
+    for (const record of records.list(index).toSorted(byDue)) {
+      const at = records.at(record);
       if (words[at + plain.queued] === 0 || words[at + plain.periodMs] !== 0) this.call(record);
     }
   }

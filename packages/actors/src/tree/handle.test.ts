@@ -101,3 +101,14 @@ test('OTP: simple_one_for_one has one specification, with any number of children
     await settled(tree.startChild(''));
   }
 });
+
+test('ACTORS_OPTION_INVALID: a listed supervisor that was deleted is not found', async () => {
+  const spec = supervisor({ children: [child('g', supervisor({ children: [] }))] });
+  const tree = await settled(system.supervise('T', spec));
+  await settled(tree.terminateChild('g'));
+  expect(tree.supervisor('g').name).toBe('T/g');
+  await settled(tree.deleteChild('g'));
+  expect(() => tree.supervisor('g')).toThrow('the tree T has no supervisor at g');
+  await settled(tree.startChild(child('g', Named, '')));
+  expect(() => tree.supervisor('g')).toThrow('the tree T has no supervisor at g');
+});

@@ -71,11 +71,13 @@ export function nodeAt(from: PictureNode, path: readonly string[]): PictureNode 
 
 /** The specification of the supervisor at a path of ids below a root. */
 export function specAt(root: PictureNode, path: readonly string[]): SupervisorSpec | undefined {
-  let node: PictureNode | undefined = root;
+  let node = root;
   let { spec } = root;
   for (const id of path) {
-    node = node?.children.get(id);
-    spec = node?.spec ?? listedSpec(spec, id);
+    const child = node.children.get(id);
+    if (child?.kind !== 'supervisor') return undefined;
+    node = child;
+    spec = node.spec ?? listedSpec(spec, id);
   }
   return spec;
 }

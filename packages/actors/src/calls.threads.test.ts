@@ -53,6 +53,8 @@ test('refusals are the typed errors of the main thread', async () => {
     'ACTORS_OPTION_INVALID',
     'ACTORS_OPTION_INVALID',
     'ACTORS_OPTION_INVALID',
+    'ACTORS_OPTION_INVALID',
+    'ACTORS_OPTION_INVALID',
   ]);
 });
 

@@ -13,8 +13,8 @@ import { ActorsError } from '../errors.js';
 import { planActor, planChild, refuseNode } from '../plan.js';
 import { placementOf } from '../worker-threads.js';
 import type { Answer, CommandResult, SupervisorCommand, TreeRequest } from '../protocol.js';
-import type { ActorRefObject } from '../ref-object.js';
 import type { ActorThread } from '../thread.js';
+import { childId, childIdOrWords } from './child-names.js';
 import { TreeRequests } from './requests.js';
 
 /** See the file's header. */
@@ -80,7 +80,7 @@ export class CalledSupervisor {
       return this.#refOf(await this.#command({ kind: 'startInstance', actor }));
     }
     const given = first as ActorChildSpec | undefined;
-    if (typeof given !== 'object' || given.subject?.kind !== 'actor') {
+    if (given?.subject?.kind !== 'actor') {
       const text = `${this.name}: startChild in a handler takes what child(…) returns for an actor`;
       throw new ActorsError('ACTORS_OPTION_INVALID', text);
     }
@@ -89,22 +89,16 @@ export class CalledSupervisor {
   }
 
   async terminateChild(child: string | ActorRef): Promise<void> {
-    if (typeof child === 'string') {
-      await this.#command({ kind: 'terminateChild', child });
-      return;
-    }
-    const { home, low, high } = child as ActorRefObject;
-    if (home.system !== this.#calls.thread.system)
-      throw new ActorsError('ACTORS_CHILD_UNKNOWN', `${this.name}: a ref of another actor system`);
-    await this.#command({ kind: 'terminateChild', child: { low, high } });
+    const target = childIdOrWords(this.#calls.thread, this.name, child);
+    await this.#command({ kind: 'terminateChild', child: target });
   }
 
   async restartChild(id: string): Promise<void> {
-    await this.#command({ kind: 'restartChild', id });
+    await this.#command({ kind: 'restartChild', id: childId(this.name, id) });
   }
 
   async deleteChild(id: string): Promise<void> {
-    await this.#command({ kind: 'deleteChild', id });
+    await this.#command({ kind: 'deleteChild', id: childId(this.name, id) });
   }
 
   async whichChildren(): Promise<readonly ChildInfo[]> {

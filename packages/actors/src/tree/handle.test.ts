@@ -112,3 +112,15 @@ test('ACTORS_OPTION_INVALID: a listed supervisor that was deleted is not found',
   await settled(tree.startChild(child('g', Named, '')));
   expect(() => tree.supervisor('g')).toThrow('the tree T has no supervisor at g');
 });
+
+test('ACTORS_OPTION_INVALID: what names no child is refused before it is sent', async () => {
+  const spec = supervisor({ children: [child('a', Named, '')] });
+  const tree = await settled(system.supervise('T', spec));
+  const ref = tree.ref('a') as never;
+  const calls = [
+    tree.restartChild(ref), tree.deleteChild(ref), tree.terminateChild(1 as never),
+    tree.terminateChild(undefined as never), tree.startChild(null as never),
+  ];
+  expect(await settled(Promise.allSettled(calls)))
+    .toMatchObject(calls.map(() => ({ reason: { code: 'ACTORS_OPTION_INVALID' } })));
+});

@@ -7,9 +7,9 @@ import { ActorsError } from '../errors.js';
 import { planActor, planChild, refuseNode } from '../plan.js';
 import { placementOf } from '../worker-threads.js';
 import type { CommandResult, SupervisorCommand } from '../protocol.js';
-import type { ActorRefObject } from '../ref-object.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
+import { childId, childIdOrWords } from './child-names.js';
 import { nodeAt, specAt } from './picture.js';
 import type { PictureNode } from './picture.js';
 import type { TreeRequests } from './requests.js';
@@ -67,8 +67,8 @@ export class TreeHandle {
       const actor = planActor(thread, behaviour, first, placement);
       return this.#refOf(await this.#command({ kind: 'startInstance', actor }));
     }
-    const given = first as ChildSpec;
-    if (typeof given !== 'object' || !('subject' in given))
+    const given = first as ChildSpec | undefined;
+    if (given?.subject === undefined)
       throw invalid(`${this.name}: startChild takes what child(…) returns`);
     const child = planChild(thread, given, takeWorker);
     const result = await this.#command({ kind: 'startChild', child });
@@ -81,16 +81,16 @@ export class TreeHandle {
   }
 
   async terminateChild(child: string | ActorRef): Promise<void> {
-    const target = typeof child === 'string' ? child : this.#wordsOf(child as ActorRefObject);
+    const target = childIdOrWords(this.#home.thread, this.name, child);
     await this.#command({ kind: 'terminateChild', child: target });
   }
 
   async restartChild(id: string): Promise<void> {
-    await this.#command({ kind: 'restartChild', id });
+    await this.#command({ kind: 'restartChild', id: childId(this.name, id) });
   }
 
   async deleteChild(id: string): Promise<void> {
-    await this.#command({ kind: 'deleteChild', id });
+    await this.#command({ kind: 'deleteChild', id: childId(this.name, id) });
   }
 
   async stop(): Promise<void> {
@@ -127,11 +127,6 @@ export class TreeHandle {
   #refOf([started]: CommandResult): ActorRef {
     if (started === undefined) throw new RangeError(`${this.name} names no started child`);
     return this.#home.thread.makeRef(started.low, started.high);
-  }
-
-  #wordsOf({ home, low, high }: ActorRefObject): IdWords {
-    if (home.system === this.#home.thread.system) return { low, high };
-    throw new ActorsError('ACTORS_CHILD_UNKNOWN', `${this.name}: a ref of another actor system`);
   }
 }
 

@@ -40,7 +40,8 @@ export interface TimerMaker {
   /**
    * Ends a timer. True: no handler will see its message, also if it waits in this actor's own
    * mailbox. False: it has been sent to another actor or is being handled, has ended, or is not
-   * this actor's. @throws ActorsError ACTORS_FIELD_INVALID for a number that names no timer, such
+   * this actor's. An interval gives true until it has ended; what it has sent to another actor
+   * still comes. @throws ActorsError ACTORS_FIELD_INVALID for a number that names no timer, such
    * as one that was kept in 32 bits
    */
   cancel(timer: Timer): boolean;

@@ -129,8 +129,8 @@ describe('child', () => {
     expect(spec.autoShutdown).toBe('anySignificant');
   });
 
-  test.each(['', 'a/b', 'a b', 'x'.repeat(65), '\ud800'])('refuses the id %j', (id) => {
-    expect(() => child(id, Idle)).toThrow('cannot name a child');
+  test.each(['', 'a/b', 'a b', 'x'.repeat(65), '\ud800', 5])('refuses the id %j', (id) => {
+    expect(() => child(id as string, Idle)).toThrow('cannot name a child');
   });
 
   test('refuses unknown and wrong options', () => {

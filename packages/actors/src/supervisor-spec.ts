@@ -143,6 +143,7 @@ function checkChildren(spec: SupervisorSpec): void {
 
 /** @throws ActorsError ACTORS_OPTION_INVALID for what cannot be a part of a path */
 export function checkName(name: string, what: 'a child' | 'a tree'): void {
+  if (typeof name !== 'string') throw invalid(`${String(name)} cannot name ${what}; it is no text`);
   if (ID.test(name)) return;
   throw invalid(`"${name}" cannot name ${what}; 1 to 64 characters without / and white space`);
 }

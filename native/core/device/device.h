@@ -4,7 +4,8 @@
 // DEVICE-1: a call with a wrong argument has no effect. `run` checks every word before anything is
 //   launched.
 // DEVICE-2: a handle that was freed is refused (handles.h).
-// DEVICE-3: at most kMaxPending launches wait on the device; the next `run` waits for them.
+// DEVICE-3: at most kMaxPending launches wait on the device, or those of one `run` if it has more;
+//   the next `run` waits for them.
 // DEVICE-4: no launch uses imported memory after `free` of it.
 // DEVICE-5: a graph is refused once a buffer or kernel of its launches has ended.
 #pragma once

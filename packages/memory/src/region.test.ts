@@ -115,4 +115,9 @@ describe('a region', () => {
       { name: 'total', count: 3, sizeBytes: 8_192 },
     ]);
   });
+
+  it('keeps the order of sections that are named by numbers', () => {
+    const plan = planRegion(['64', '32'].map((name) => ({ name, count: 1, elementBytes: 4 })));
+    expect(reportRegion(plan).map(({ name }) => name)).toEqual(['64', '32', 'total']);
+  });
 });

@@ -185,6 +185,8 @@ function reserve(pages: number): ArenaMemory {
 /** What the plan reserves, in its order, ending with a line named `total`. */
 export function reportRegion(plan: RegionPlan): readonly RegionReportLine[] {
   const sections: readonly Section[] = Object.values(plan.sections);
-  const lines = sections.map(({ name, count, sizeBytes }) => ({ name, count, sizeBytes }));
+  // An object lists names that are integers first.
+  const lines = sections.toSorted((one, other) => one.offset - other.offset)
+    .map(({ name, count, sizeBytes }) => ({ name, count, sizeBytes }));
   return [...lines, { name: 'total', count: lines.length, sizeBytes: plan.sizeBytes }];
 }

@@ -80,10 +80,6 @@ function placeFields(
       : 'has no known kind';
     throw new ActorsError('ACTORS_DEFINITION_INVALID', `${owner}: field ${name} ${fault}`);
   });
-  if (entries.length > FIELDS_MAX) {
-    const message = `${owner} has ${entries.length} fields, at most ${FIELDS_MAX}`;
-    throw new ActorsError('ACTORS_DEFINITION_INVALID', message);
-  }
   const placed: PlacedField[] = [];
   let at = start;
   for (const width of WIDTHS) {
@@ -103,6 +99,10 @@ function placeFields(
       'ACTORS_DEFINITION_INVALID',
       `${owner} takes ${bytes} bytes, at most ${limitBytes} fit`,
     );
+  }
+  if (entries.length > FIELDS_MAX) {
+    const message = `${owner} has ${entries.length} fields, at most ${FIELDS_MAX}`;
+    throw new ActorsError('ACTORS_DEFINITION_INVALID', message);
   }
   return { fields: placed, bytes };
 }

@@ -147,14 +147,15 @@ describe('a slot pool', () => {
     expect(ascending(takeAll(heir))).toEqual(numbers(200));
   });
 
-  it('SLOT-POOL-3: a slot that another gives back while a successor adopts stays free', () => {
+  it.each([1, 2])('SLOT-POOL-3: a slot given back after look %i of a successor is free', (look) => {
     const real = new Int32Array(new SharedArrayBuffer(4 * wordsFor(COUNT)));
     const pool = poolOver(real, COUNT);
     const [living, sent] = [pool.thread(0), pool.thread(1).take()];
+    let looks = 0;
     const words = instrumentWords(real, ({ word, write }) => {
       const before = real[word];
       if (write !== undefined) real[word] = write(before);
-      else if (before === (HOLDERS_TAKEN | 2)) living.give(sent);
+      else if (before === (HOLDERS_TAKEN | 2) && ++looks === look) living.give(sent);
       return before;
     });
     withInstrumentedAtomics(() => {

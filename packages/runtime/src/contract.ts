@@ -300,8 +300,9 @@ export interface Transport {
     accept: (connection: Connection) => ConnectionHandler,
   ): Promise<Listener>;
   /**
-   * @throws RuntimeError RUNTIME_CONNECTION_REFUSED if nobody accepts at the address,
-   *   RUNTIME_TRANSPORT_ADDRESS if it is malformed.
+   * @throws RuntimeError RUNTIME_CONNECTION_REFUSED if nobody accepts at the address, with the
+   *   cause RUNTIME_PEER_SILENT if somebody is known to be there; RUNTIME_TRANSPORT_ADDRESS if it
+   *   is malformed.
    */
   connect(address: string, handler: ConnectionHandler): Promise<Connection>;
 }

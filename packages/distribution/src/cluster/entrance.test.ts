@@ -41,6 +41,23 @@ it.each([
     .rejects.toThrow(/no member of the cluster shop has answered .* last: as told$/);
 });
 
+it.each([
+  ['did not answer the hello', false],
+  ['closed the connection at the hello', true],
+])('ENTRANCE-1: a seed that %s is not absent until it is gone', async (why, hangsUp) => {
+  const machines = new ClusterMachines({ bootstrap: true, joinMs: 12_000 });
+  const transport = memoryTransport();
+  const mute = await transport.listen('b', (connection) => ({
+    onFrame: () => (hangsUp ? connection.close() : undefined),
+    onClose: () => undefined,
+  }));
+  const options = { transport, discovery: seeds(['b']) };
+  await expect(machines.pass(machines.join('a', options).then(({ id }) => id)))
+    .rejects.toThrow(`last: cannot connect to b: it ${why}`);
+  machines.time.timers.after(6_000, () => void mute.close());
+  expect((await machines.pass(machines.join('a', options))).number).toBe(1);
+});
+
 it('ENTRANCE-1: a seed that refuses the hello while discovery is asked is not absent', async () => {
   const machines = new ClusterMachines({ bootstrap: true });
   const { timers } = machines.time;

@@ -4,8 +4,8 @@
  *
  * ENTRANCE-1 (CLUSTER-C1): a node founds only after each address that it asked has said that it has
  *   no cluster, or cannot be reached; not while a member without a leader says that it has one,
- *   discovery fails, an address is none, or who is there refuses the handshake; and not after a
- *   member has told it of earlier starts.
+ *   discovery fails, an address is none, or who is there refuses the handshake or is silent; and
+ *   not after a member has told it of earlier starts.
  */
 import { RuntimeError, textOf } from '@ganglion/runtime';
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
@@ -189,7 +189,7 @@ export class Entrance {
 }
 
 /** Codes of a listener that does not take this node, and of a resolver that does not answer. */
-const NOT_ABSENT = /^(ECONNRESET|EAI_AGAIN|EPROTO)$|SSL|TLS|CERT|VERIFY/;
+const NOT_ABSENT = /^(ECONNRESET|EAI_AGAIN|EPROTO|RUNTIME_PEER_SILENT)$|SSL|TLS|CERT|VERIFY/;
 
 /** False where somebody may be there, and for an address that is none. */
 function isAbsence(error: unknown): boolean {

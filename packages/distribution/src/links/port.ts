@@ -53,6 +53,10 @@ function refused(address: string, why: string, cause?: Error): RuntimeError {
   return new RuntimeError('RUNTIME_CONNECTION_REFUSED', message, { cause });
 }
 
+function silent(address: string, why: string): RuntimeError {
+  return refused(address, why, new RuntimeError('RUNTIME_PEER_SILENT', why));
+}
+
 class NodePort implements Port {
   readonly refusals: Record<PortRefusal, number> = {
     malformed: 0, version: 0, cluster: 0, clusterId: 0, id: 0, service: 0, silence: 0,
@@ -178,9 +182,9 @@ class NodePort implements Port {
     const hello = this.#hello(service);
     const reply = await caller.greet(connection, encodeHello(hello), handshakeMs);
     if (this.#isClosed) throw refused(address, 'this port is closed');
-    if (reply === 'closed') throw refused(address, 'it closed the connection at the hello');
+    if (reply === 'closed') throw silent(address, 'it closed the connection at the hello');
     if (reply === 'silence') {
-      throw refused(address, `it did not answer the hello within ${handshakeMs} ms`);
+      throw silent(address, `it did not answer the hello within ${handshakeMs} ms`);
     }
     const account = readAnswer(reply, hello);
     if (account !== undefined) {

@@ -1,4 +1,6 @@
 /** Errors that every transport gives, so that all of them say the same. */
+import type { Socket } from 'node:net';
+
 import type { Refusals } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import type { TransportLimits } from './options.js';
@@ -28,16 +30,22 @@ export function connectionRefused(
   const isHangUp = cause === undefined || code === 'ECONNRESET';
   let why = message === '' ? code : message;
   // Codes of TLS and HTTP have several words, or are a write's; their messages help nobody.
-  if (isHangUp || code === 'EPROTO' || (code.includes('_') && syscall === undefined)) {
+  const isOfProtocol = code.includes('_') && syscall === undefined;
+  if (isHangUp || code === 'EPROTO' || (isOfProtocol && !(cause instanceof RuntimeError))) {
     const how = isHangUp ? 'it hung up' : `the handshake failed with ${code}`;
     why = `${how}; ${CHECK[security?.kind ?? 'none']}, or is it full?`;
   }
   const text = `cannot connect to ${address}: ${why}`;
-  return new RuntimeError('RUNTIME_CONNECTION_REFUSED', text, { cause });
+  return new RuntimeError('RUNTIME_CONNECTION_REFUSED', text, {
+    cause: cause ?? new RuntimeError('RUNTIME_PEER_SILENT', 'it hung up'),
+  });
 }
 
-export function notInTime(timeoutMs: number): Error {
-  return new Error(`it has not answered in ${timeoutMs} ms`);
+/** A kernel takes connections for a process that is stopped, and none on a machine that is off. */
+export function notInTime(timeoutMs: number, socket: Pick<Socket, 'connecting'> | null): Error {
+  const message = `it has not answered in ${timeoutMs} ms`;
+  const isTaken = socket !== null && !socket.connecting;
+  return isTaken ? new RuntimeError('RUNTIME_PEER_SILENT', message) : new Error(message);
 }
 
 export function connectionLost(remote: string, why: string, cause?: Error): RuntimeError {

@@ -64,6 +64,7 @@ describe('tcpTransport against peers that misbehave', () => {
       code: 'RUNTIME_CONNECTION_REFUSED',
       message: `cannot connect to ${address}: it hung up; `
         + 'does it ask for `security`, or is it full?',
+      cause: { code: 'RUNTIME_PEER_SILENT' },
     });
   });
 
@@ -73,6 +74,7 @@ describe('tcpTransport against peers that misbehave', () => {
     await expect(connecting).rejects.toMatchObject({
       code: 'RUNTIME_CONNECTION_REFUSED',
       message: `cannot connect to ${address}: it has not answered in 20 ms`,
+      cause: { code: 'RUNTIME_PEER_SILENT' },
     });
   });
 

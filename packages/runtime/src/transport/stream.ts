@@ -70,7 +70,7 @@ class StreamTransport implements Transport {
         : connectSecured({ ...place, ...security.connecting() });
       socket.setNoDelay(true);
       const timer = setTimeout(() => {
-        socket.destroy(notInTime(connectTimeoutMs));
+        socket.destroy(notInTime(connectTimeoutMs, socket));
       }, connectTimeoutMs);
       let error: Error | undefined;
       const refuse = (): void => {

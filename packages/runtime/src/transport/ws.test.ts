@@ -102,6 +102,7 @@ describe('wsTransport against peers that misbehave', () => {
     await expect(connecting).rejects.toMatchObject({
       code: 'RUNTIME_CONNECTION_REFUSED',
       message: `cannot connect to ${address}: it has not answered in 20 ms`,
+      cause: { code: 'RUNTIME_PEER_SILENT' },
     });
   });
 

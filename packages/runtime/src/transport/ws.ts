@@ -5,6 +5,7 @@
  * Invariant: the socket's one `close` event is the only caller of `onClose`.
  */
 import { createServer } from 'node:http';
+import type { ClientRequest } from 'node:http';
 
 import { WebSocket, WebSocketServer } from 'ws';
 
@@ -155,10 +156,12 @@ class WsTransport implements Transport {
     return new Promise((resolve, reject) => {
       this.#parse(address);
       const { connectTimeoutMs, security } = this.#options;
+      let upgrade: ClientRequest | undefined;
       const socket = new WebSocket(address, {
         ...security?.connecting(),
         ...this.#socketOptions(),
         followRedirects: false,
+        finishRequest: (request) => void (upgrade = request.end()),
       });
       const connection = new WsConnection(socket, address, this.#options);
       const refuse = (cause: Error): void => {
@@ -166,7 +169,7 @@ class WsTransport implements Transport {
         reject(connectionRefused(address, cause, security));
       };
       const timer = setTimeout(() => {
-        refuse(notInTime(connectTimeoutMs));
+        refuse(notInTime(connectTimeoutMs, upgrade?.socket ?? null));
         socket.terminate();
       }, connectTimeoutMs);
       socket.once('error', refuse);

@@ -1,5 +1,6 @@
 /** What makes a process a node of a cluster. */
 import type { Consensus } from '../contract.js';
+import { DistributionError } from '../errors.js';
 import { openPort } from '../links/port.js';
 import type { Port } from '../links/port.js';
 import { swimNode } from '../membership/swim-node.js';
@@ -106,6 +107,22 @@ function othersOf(swim: SwimNode): Pick<RaftOptions, 'addressOf' | 'isAlive' | '
   };
 }
 
+/** The consensus that `options` make, if that comes by `endMs`. One that is late is stopped. */
+async function inTime(
+  making: Promise<Consensus>,
+  { cluster, clock, timers, joinMs }: ResolvedClusterOptions,
+  endMs: number,
+): Promise<Consensus> {
+  return new Promise((resolve, reject) => {
+    const limit = timers.after(Math.max(0, endMs - clock.monotonicMs()), () => {
+      reject(new DistributionError('DISTRIBUTION_NO_QUORUM',
+        `the consensus of the cluster ${cluster} was not made within ${joinMs} ms`));
+      making.then((late) => late.stop()).catch(() => undefined);
+    });
+    Promise.resolve(making).finally(() => limit.cancel()).then(resolve, reject);
+  });
+}
+
 async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Cluster> {
   const { id, clock, timers, random, storage, discovery } = options;
   const endMs = clock.monotonicMs() + options.joinMs;
@@ -146,7 +163,8 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const swim = swimNode({ ...options.timings, id, address, start, random });
   const founders = isFounder ? [id] : [];
   const group = { id, cluster: disk.record.clusterId, founders };
-  const log = await (options.consensus?.(group) ?? raft({
+  const making = options.consensus?.(group);
+  const log = await (making !== undefined ? inTime(making, options, endMs) : raft({
     ...options.compaction,
     id, founders, joinedEntry, storage, clock, timers, random,
     address: port.address,

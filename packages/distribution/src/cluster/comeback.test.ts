@@ -112,6 +112,21 @@ it('a node that waits in vain for the registry of another leaves no timer behind
   expect(machines.time.pending).toBe(0);
 });
 
+it('joinMs ends the wait for a consensus, and one that comes later is stopped', async () => {
+  const machines = new ClusterMachines();
+  const late = single({ id: 'a' });
+  const stop = vi.spyOn(late, 'stop');
+  const consensus = () => machines.time.timers.sleep(6_000).then(() => late);
+  const joined = machines.join('a', { bootstrap: true, joinMs: 4_000, consensus });
+  await expect(machines.pass(joined.then(({ id }) => id))).rejects.toMatchObject({
+    code: 'DISTRIBUTION_NO_QUORUM',
+    message: 'the consensus of the cluster shop was not made within 4000 ms',
+  });
+  expect(stop).not.toHaveBeenCalled();
+  await machines.time.run(5_000);
+  expect([stop.mock.calls.length, machines.time.pending]).toEqual([1, 0]);
+});
+
 it('a start that fell silent before the next leader had read of its join is removed', async () => {
   const machines = new ClusterMachines();
   const log = single({ id: 'a' });

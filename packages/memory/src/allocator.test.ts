@@ -65,6 +65,14 @@ describe('createAllocatorScope', () => {
     allocator.check(outside);
   });
 
+  it('counts no more a block that was freed past it, once its place is taken again', () => {
+    const allocator = createAllocator({ arena: ARENA });
+    const scope = createAllocatorScope(allocator);
+    allocator.free(scope.allocate(200));
+    scope.free(scope.allocate(64));
+    expect([scope.blockCount, scope.allocatedBytes]).toEqual([0, 0]);
+  });
+
   it('refuses a block that the allocator has and the scope has not', () => {
     const allocator = createAllocator({ arena: ARENA });
     const outside = allocator.allocate(64);

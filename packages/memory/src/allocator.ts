@@ -208,6 +208,8 @@ export function createAllocatorScope(allocator: Allocator): AllocatorScope {
     get blockCount(): number { return blocks.size; },
     allocate(sizeBytes: number): Block {
       const block = allocator.allocate(sizeBytes);
+      const freedPast = blocks.get(block.offset);
+      if (freedPast !== undefined) allocatedBytes -= takenBytes(freedPast.sizeBytes);
       blocks.set(block.offset, block);
       allocatedBytes += takenBytes(sizeBytes);
       return block;

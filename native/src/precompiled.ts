@@ -75,10 +75,12 @@ export function precompiledBuild(device: OpenDevice, folder: string): OpenDevice
 function readIndex(place: string): Index {
   const file = join(place, INDEX_FILE);
   try {
-    return JSON.parse(readFileSync(file, 'utf8')) as Index;
+    const { rounding, kernels } = JSON.parse(readFileSync(file, 'utf8')) as Partial<Index>;
+    if (Array.isArray(rounding) && kernels instanceof Object) return { rounding, kernels };
   } catch (cause) {
     throw damaged(file, { cause });
   }
+  throw damaged(file);
 }
 
 /** Drivers take a module without its length, and would read past the end of half a file. */

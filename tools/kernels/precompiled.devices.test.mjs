@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import {
   existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, truncateSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -104,6 +105,14 @@ describe.each([['cuda', 'sm_90a'], ['rocm', 'gfx90a']])('%s', (platform, target)
   test.each(['module', 'index'])('half of the %s is refused, and compiled again', async (part) => {
     const { entries: [{ module }] } = await compile(target, of(RELU));
     truncateSync(join(store, platform, target, part === 'index' ? 'index.json' : module), 100);
+    expect(() => run(platform, RELU)).toThrow(refusal(/is missing or damaged: unpack/));
+    await compile(target, of(RELU));
+    expect(run(platform, RELU)).toEqual([1, 0]);
+  });
+
+  test.each(['null', '{"kernels":{}}', '{"rounding":[]}'])('%s is no index', async (text) => {
+    await compile(target, of(RELU));
+    writeFileSync(join(store, platform, target, 'index.json'), text);
     expect(() => run(platform, RELU)).toThrow(refusal(/is missing or damaged: unpack/));
     await compile(target, of(RELU));
     expect(run(platform, RELU)).toEqual([1, 0]);

@@ -58,7 +58,7 @@ function intactEntries(folder, recipe) {
   } catch {
     return []; // none yet, or half of one
   }
-  if (index.recipe !== recipe) return [];
+  if (index?.recipe !== recipe) return [];
   const intact = new Set(readdirSync(folder).filter((file) => hashOf(read(file)) === file));
   return Object.entries(index.kernels).filter(([, { module }]) => intact.has(module));
 }

@@ -212,7 +212,7 @@ export class OpCheck {
     this.#expect('labels', op.labels, rows, 'i32');
     this.#expect('losses', op.losses, rows);
     this.#expect('gradient', op.gradient, shape);
-    if (!Number.isFinite(op.scale)) this.#refuse(`scale ${op.scale} is not a finite number`);
+    this.#finite('scale', op.scale);
     checkLabel(this.#where, op.ignoreLabel);
   }
 
@@ -231,6 +231,7 @@ export class OpCheck {
       const { epsilon } = op;
       const isSize = Number.isFinite(epsilon) && epsilon >= 0;
       if (!isSize) this.#refuse(`epsilon ${epsilon} is not a number from 0`);
+      this.#finite('epsilon', epsilon);
     } else this.#equal({ out: op.out, gradient: op.gradient, output: op.output });
     this.#expect('scale', op.scale, shape.slice(0, -1));
   }
@@ -257,7 +258,7 @@ export class OpCheck {
     const [batch = 0, tokens = 0, wide = 0] = shape;
     const { heads, factor } = op;
     headSize(this.#where, shape, heads);
-    if (!Number.isFinite(factor)) this.#refuse(`factor ${factor} is not a finite number`);
+    this.#finite('factor', factor);
     const narrow = [batch, tokens, wide / 3];
     const dtype = factorDtype(this.#value(op.qkv));
     this.#dtype('qkv', op.qkv, dtype);
@@ -365,6 +366,12 @@ export class OpCheck {
 
   #fail(message: string): never {
     throw new GpuError('GPU_SHAPE_MISMATCH', `${this.#where}: ${message}`);
+  }
+
+  /** Kernels get the number in f32. */
+  #finite(name: string, value: number): void {
+    if (Number.isFinite(value) && Number.isFinite(Math.fround(value))) return;
+    this.#refuse(`${name} ${value} is not a finite number in f32`);
   }
 
   #refuse(message: string): never {

@@ -97,6 +97,20 @@ test('RUN-QUEUE-4: who was pushed first runs, though a newer one comes for each 
   expect([ran, drain(queue)]).toEqual([[1, 2], [3]]);
 });
 
+test('RUN-QUEUE-4: under a chain, the k-th oldest runs after k times 8,192 new ones', () => {
+  const queue = new RunQueue(8);
+  for (const index of [1, 2, 3, 4]) queue.pushFirst(index);
+  const passedOver: number[] = [];
+  for (let links = 0; links < 4 * 8_192;) {
+    if (queue.pop() !== 4) passedOver.push(links);
+    else {
+      links += 1;
+      queue.pushFirst(4);
+    }
+  }
+  expect(passedOver).toEqual([8_192, 2 * 8_192, 3 * 8_192]);
+});
+
 test.each(['push', 'pushFirst'] as const)(
   'SCHEDULER-1: with stale entries, %s takes more than there are actors and loses none',
   (method) => {

@@ -13,7 +13,8 @@
  *   while it has room, and turns pop from it for as long as none of the others is due.
  * RUN-QUEUE-4: after every AGING_ROWS such rows the oldest of the new ones joins the others, or a
  *   chain of actors that spawn the next would keep it waiting for ever. Seldom, since in a tree it
- *   begins another branch.
+ *   begins another branch: under such a chain the k-th oldest waits k × 8,192 turns of new actors,
+ *   which is more than SCHEDULING-2 allows another queue (docs/decisions/0036).
  */
 
 import type { ActorQueue } from './contract/scheduling.js';

@@ -4,7 +4,8 @@
  * SCHEDULING-1: what was pushed and not taken since is taken exactly once, by `pop` or `popLast`;
  *   nothing else ever is. Both return 0 if and only if nothing waits.
  * SCHEDULING-2: who waits is not passed over for ever: at most PASSED_OVER_MAX others are taken
- *   before, and PASSED_OVER_EACH more for each that waits, whatever is pushed meanwhile.
+ *   before, and PASSED_OVER_EACH more for each that waits, whatever is pushed meanwhile. The
+ *   built-in queue takes longer for a new actor under newer ones (RUN-QUEUE-4).
  * SCHEDULING-3: a queue decides by what it was given and its components alone, so that a run can be
  *   repeated.
  *

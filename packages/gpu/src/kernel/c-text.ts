@@ -3,6 +3,7 @@ import type {
   ValueType, VectorType,
 } from '../contract/kernel.js';
 import { checkKernel, WIDTHS } from './check.js';
+import { withInner } from './instructions.js';
 import { portable } from './portable.js';
 
 /**
@@ -114,7 +115,9 @@ class CWriter {
     const isRead = memory.space === 'device' && memory.access === 'read';
     const type = `${device}${isRead ? 'const ' : ''}${types[memory.type]}`;
     const name = this.#memory(index);
-    return [`${type} *${unaliased}${name}`, `const ${types.u32} ${name}_first`];
+    // Compilers take it that nothing behind an unaliased pointer changes or is read at a barrier.
+    const isOwn = isRead || !withInner(this.#kernel.body).some(({ kind }) => kind === 'barrier');
+    return [`${type} *${isOwn ? unaliased : ''}${name}`, `const ${types.u32} ${name}_first`];
   }
 
   #block(body: readonly Instruction[], depth: number): void {

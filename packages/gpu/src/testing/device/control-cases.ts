@@ -194,6 +194,18 @@ const barriers: readonly DeviceCase[] = [
     });
     assertSame(found, expectedOf(4, (item, group) => 32 * group + ((item + 3) % 32)));
   }),
+  deviceCase('KERNELS-K2: device memory is read anew after another work-item\'s store', (trial) => {
+    const found = runGroups(trial, 1, (k, x) => {
+      const before = k.load(x, 7);
+      k.barrier();
+      k.when(k.equal(k.item(), 3), () => k.store(x, 7, 50));
+      k.barrier();
+      const after = k.load(x, 7);
+      k.barrier();
+      k.store(x, k.item(), k.add(before, after));
+    });
+    assertSame(found, expectedOf(1, () => 57));
+  }),
   deviceCase('KERNELS-K2: a barrier in a condition that is the group\'s', (trial) => {
     const found = runGroups(trial, 4, (k, x, tile) => {
       k.when(k.equal(k.and(k.group(), 1), 1), () => {

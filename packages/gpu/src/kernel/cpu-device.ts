@@ -62,7 +62,7 @@ class JsKernel implements HostKernel {
     const bound = buffers.map((part, at) =>
       numbersIn(part.bytes, memories[at]?.type ?? 'u32', part));
     const numbers = uniforms.map((number, at) =>
-      this.kernel.uniforms[at]?.type === 'f32' ? Math.fround(number) : number);
+      this.kernel.uniforms[at]?.type === 'f32' ? Math.fround(number) : number + 0); // no −0
     this.#run(...bound, ...numbers, ...groups);
   }
 }

@@ -170,8 +170,7 @@ class JsWriter {
     switch (instruction.kind) {
       case 'constant': {
         const { result, type, value } = instruction;
-        const number = Object.is(value, -0) ? '-0' : String(value);
-        this.#shared.set(result, type === 'bool' ? String(value !== 0) : `(${number})`);
+        this.#shared.set(result, type === 'bool' ? String(value !== 0) : `(${value})`);
         return;
       }
       case 'uniform':

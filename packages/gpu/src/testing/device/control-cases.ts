@@ -119,6 +119,21 @@ const constants = (['f32', 'i32', 'u32'] as const).map((type: ElementType): Devi
     assertSame(trial.read(out, type, numbers.length), numbers);
   }));
 
+const wholeZero = deviceCase('KERNELS-K5: an integer that is given as −0 is 0', (trial) => {
+  const kernel = defineKernel({
+    name: 'zeros',
+    workgroup: [1],
+    buffers: { out: { type: 'f32', access: 'write' } },
+    uniforms: { given: 'i32' },
+  }, (k, { buffers: { out }, uniforms: { given } }) => {
+    k.store(out, 0, k.convert('f32', k.constant('i32', -0)));
+    k.store(out, 1, k.convert('f32', given));
+  });
+  const out = trial.buffer('f32', [5, 5]);
+  trial.run(kernel, [out], { uniforms: [-0] });
+  assertSame(trial.read(out, 'f32', 2), [0, 0]);
+});
+
 /** Runs `groups` groups of 32 on 32 numbers each, and gives what they leave. */
 function runGroups(
   trial: Trial,
@@ -237,5 +252,5 @@ const names: readonly DeviceCase[] = ['main', 'kernel', 'float', 'barrier', 'voi
   }));
 
 export const controlCases: readonly DeviceCase[] = Object.freeze([
-  ...constants, ...blocks, ...barriers, ...names,
+  ...constants, wholeZero, ...blocks, ...barriers, ...names,
 ]);

@@ -37,7 +37,7 @@ struct Result {
 DEVICE float biasOf(const Result& result, u32 column) {
   return result.hasBias && column < result.columns ? result.bias[column] : -0.0f;
 }
-DEVICE float activate(const Result& result, float x) { return result.hasRelu && x <= 0 ? 0 : x; }
+DEVICE float activate(const Result& result, float x) { return result.hasRelu && x < 0 ? 0 : x; }
 
 // A warp stores its sums, which are fragments of 16 rows and 8 columns.
 template <u32 kDown, u32 kAcross>

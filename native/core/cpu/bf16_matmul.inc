@@ -4,7 +4,7 @@
 // Each element is one chain from +0 over the pairs of k in ascending order, of a pair the later
 // first: fma(a[k], b[k], fma(a[k + 1], b[k + 1], sum)); where k is odd the last pair ends with 0.
 // Subnormal numbers count as 0. So do the instructions of AVX-512-BF16, and a product of two bf16
-// numbers is exact in f32, so all levels give equal bits.
+// numbers is exact in f32, so all levels give equal bits, but for a sum that rounds up to 2^-126.
 
 // Panels of a block of a factor that is packed already: so many that 1024 columns are one block.
 constexpr int64_t kPanelsInPlace = 22;

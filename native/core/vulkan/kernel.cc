@@ -39,28 +39,38 @@ uint64_t itemsOf(const uint32_t* workgroup) {
   return uint64_t{workgroup[0]} * workgroup[1] * workgroup[2];
 }
 
-bool hasFunction(const std::vector<uint32_t>& words, const std::string& name,
-                 const device::Shape& shape) {
-  if (words.size() < kHeaderWords || words[0] != kMagic) return false;
+// Null where the module has no such function.
+const uint32_t* workgroupOf(const std::vector<uint32_t>& words, const std::string& name) {
+  if (words.size() < kHeaderWords || words[0] != kMagic) return nullptr;
   uint32_t function = 0;
-  bool fits = false;
+  const uint32_t* workgroup = nullptr;
   for (size_t at = kHeaderWords; at < words.size();) {
     const uint32_t count = words[at] >> 16;
     const uint32_t code = words[at] & 0xffff;
-    if (count == 0 || count > words.size() - at) return false;
+    if (count == 0 || count > words.size() - at) return nullptr;
     if (code == kEntryPoint && count > 3 && isEntry(&words[at], count, name)) {
       function = words[at + 2];
     }
     if (code == kExecutionMode && count == 6 && words[at + 1] == function &&
         words[at + 2] == kLocalSize) {
-      fits = itemsOf(&words[at + 3]) == itemsOf(shape.workgroup);
+      workgroup = &words[at + 3];
     }
     at += count;
   }
-  return fits;
+  return workgroup;
 }
 
-// Of a module that `hasFunction` has passed; it begins with its capabilities.
+void checkAxes(const Hardware& hardware, const std::string& name, const uint32_t* workgroup) {
+  for (int axis = 0; axis < 3; axis++) {
+    const uint32_t most = hardware.maxWorkgroup[axis];
+    if (workgroup[axis] <= most) continue;
+    throw device::Failure(device::Reason::codeRefused,
+                          hardware.info.name + ": " + name + " runs in workgroups of at most " +
+                              std::to_string(most) + " work-items along " + "xyz"[axis]);
+  }
+}
+
+// Of a module that has a workgroup; it begins with its capabilities.
 bool shuffles(const std::vector<uint32_t>& words) {
   for (size_t at = kHeaderWords; words[at] == kCapability; at += 2) {
     if (words[at + 1] == kGroupNonUniformShuffle) return true;
@@ -78,11 +88,13 @@ Owned<Pipeline> pipelineOf(const LogicalDevice& device, PipelineCache cache, con
                            const device::Shape& shape) {
   std::vector<uint32_t> words(code.size() / sizeof(uint32_t));
   std::memcpy(words.data(), code.data(), words.size() * sizeof(uint32_t));
-  if (!hasFunction(words, name, shape)) {
+  const uint32_t* const workgroup = workgroupOf(words, name);
+  if (workgroup == nullptr || itemsOf(workgroup) != itemsOf(shape.workgroup)) {
     throw device::Failure(device::Reason::codeRefused,
                           device.hardware.info.name + ": no SPIR-V that has a function " + name +
                               " of this workgroup");
   }
+  checkAxes(device.hardware, name, workgroup);
   const Api& api = device.api;
   const ShaderModuleCreateInfo source{.sizeBytes = words.size() * sizeof(uint32_t),
                                       .code = words.data()};

@@ -1,10 +1,12 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import {
+  afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi,
+} from 'vitest';
 import type { NativeDevice, NativeDriver } from '../contract/device.js';
 import { nativeDriver } from '../fixtures/native-driver.js';
 import { defineKernel } from '../kernel/define.js';
 import type { SpirvDevice } from '../kernel/spirv-writer.js';
 import { writeSpirv } from '../kernel/spirv-writer.js';
-import { vulkan } from './vulkan.js';
+import { vulkan, vulkanDevice } from './vulkan.js';
 
 /** What the driver does beyond the conformance of devices. */
 
@@ -79,6 +81,24 @@ describe('what is no SPIR-V with the function is refused', () => {
   ])('%s', (_, call) => {
     expect(call).toThrow(expect.objectContaining({ code: 'DEVICE_CODE_REFUSED' }));
   });
+});
+
+/** As most GPUs it takes 64 work-items along z; llvmpipe takes a whole workgroup there. */
+const SWIFTSHADER = '/usr/lib/chromium/libvk_swiftshader.so';
+
+test('a workgroup that is too long along one axis is refused', async ({ skip }) => {
+  vi.stubEnv('GANGLION_VULKAN_LIBRARY', SWIFTSHADER);
+  const other = await nativeDriver('vulkan');
+  vi.unstubAllEnvs();
+  if (typeof other === 'string') return skip('no SwiftShader: apt-get install chromium-common');
+  const shallow = vulkanDevice({ driver: other })();
+  onTestFinished(() => shallow.close());
+  const load = (depth: number): number =>
+    shallow.load(defineKernel({ name: 'deep', workgroup: [1, 1, depth], buffers: {} }, () => {}));
+  load(64);
+  expect(() => load(65)).toThrow(expect.objectContaining({
+    code: 'GPU_KERNEL_REFUSED', message: expect.stringContaining('at most 64 work-items along z'),
+  }));
 });
 
 describe('the binary of a kernel', () => {

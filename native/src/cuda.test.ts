@@ -316,3 +316,16 @@ test('a device that is newer than NVRTC has its kernels from PTX', ({ skip }) =>
   const driver = driverIn('cuda', folder);
   expect(withFakes('architecture=120', () => scaledBy(driver))).toEqual([5, 10, 15, 20]);
 });
+
+test('CUDA refuses a workgroup that is too deep at its build, not at a launch', ({ skip }) => {
+  const folder = fakeFolder('cuda');
+  if (folder === undefined) return skip('no fakes: build the addon on Linux');
+  const device = driverIn('cuda', folder).open(0);
+  onTestFinished(() => device.close());
+  const build = (depth: number): number =>
+    device.build(SCALE, 'scale', { ...SHAPE, workgroup: [1, 1, depth] });
+  build(64);
+  expect(() => build(65)).toThrow(expect.objectContaining({
+    code: 'DEVICE_CODE_REFUSED', message: expect.stringContaining('at most 64 work-items along z'),
+  }));
+});

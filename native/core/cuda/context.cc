@@ -6,6 +6,9 @@
 namespace ganglion::cuda {
 namespace {
 
+// Work-items of a workgroup along z, on every device of NVIDIA. Along x and y all may lie.
+constexpr uint32_t kMaxCudaDepth = 64;
+
 struct Memory final : device::Memory {
   Memory(const Stream& of, Address at, uint64_t bytes, bool isOfPool)
       : device::Memory(bytes), stream(of), address(at), inOrder(isOfPool) {}
@@ -114,6 +117,11 @@ std::unique_ptr<device::Kernel> Context::load(std::string code, const std::strin
       (shape.tensorMaps > 0 && !api.encodeTensorMap)) {
     throw device::Failure(device::Reason::codeRefused,
                           stream_.name + ": " + name + " needs a driver of CUDA 12 or later");
+  }
+  if (toolkit_.platform.isCuda && shape.workgroup[2] > kMaxCudaDepth) {
+    throw device::Failure(device::Reason::codeRefused,
+                          stream_.name + ": " + name + " runs in workgroups of at most " +
+                              std::to_string(kMaxCudaDepth) + " work-items along z");
   }
   ModuleId module = nullptr;
   stream_.check("loading a kernel", api.loadModule(&module, code.data()));

@@ -113,7 +113,7 @@ describe('buffers', () => {
   it('are read and written where they have bytes', () => {
     checkRange(16, 0, 16);
     checkRange(16, 16, 0);
-    for (const [offset, length] of [[1, 16], [-1, 4], [17, 0], [0.5, 1]] as const) {
+    for (const [offset, length] of [[1, 16], [-1, 4], [17, 0], [0.5, 1], [4, -4], [0, 0.5]]) {
       expect(() => checkRange(16, offset, length)).toThrow(new GpuError('GPU_SHAPE_MISMATCH',
         `${length} bytes from ${offset} on, of a buffer of 16`));
     }

@@ -52,7 +52,8 @@ export function checkBufferSize(sizeBytes: number, { bufferBytes }: DeviceLimits
 /** @throws GpuError GPU_SHAPE_MISMATCH for bytes that a buffer does not have */
 export function checkRange(sizeBytes: number, offsetBytes: number, length: number): void {
   const isOffset = Number.isSafeInteger(offsetBytes) && offsetBytes >= 0;
-  if (isOffset && offsetBytes + length <= sizeBytes) return;
+  const isLength = Number.isSafeInteger(length) && length >= 0;
+  if (isOffset && isLength && offsetBytes + length <= sizeBytes) return;
   const message = `${length} bytes from ${offsetBytes} on, of a buffer of ${sizeBytes}`;
   throw new GpuError('GPU_SHAPE_MISMATCH', message);
 }

@@ -65,6 +65,21 @@ it('keeps nothing of a driver that gives no binaries', () => {
   expect(cache.kept.size).toBe(0);
 });
 
+it('releases a kernel whose binary the driver fails to give', () => {
+  const released: number[] = [];
+  const native: Partial<NativeDevice> = {
+    info: { name: 'fake', driver: 'v1' } as NativeDevice['info'],
+    build: () => 7,
+    binaryOf: () => {
+      throw new Error('VK_ERROR_OUT_OF_HOST_MEMORY');
+    },
+    release: (kernel) => void released.push(kernel),
+  };
+  const build = cachedBuild(native as NativeDevice, memoryCache());
+  expect(() => build('a', 'f', SHAPE)).toThrow('VK_ERROR_OUT_OF_HOST_MEMORY');
+  expect(released).toEqual([7]);
+});
+
 /** data[0] = 14 · factor */
 function multiplied(device: Device, factor: number): number {
   const kernel = device.load(defineKernel({

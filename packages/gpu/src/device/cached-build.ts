@@ -22,8 +22,13 @@ export function cachedBuild(native: NativeDevice, cache: Cache): NativeDevice['b
       }
     }
     const kernel = native.build(code, name, shape);
-    const compiled = native.binaryOf(kernel);
-    if (compiled.length > 0) cache.write(key, compiled);
+    try {
+      const compiled = native.binaryOf(kernel);
+      if (compiled.length > 0) cache.write(key, compiled);
+    } catch (error) {
+      native.release(kernel);
+      throw error;
+    }
     return kernel;
   };
 }

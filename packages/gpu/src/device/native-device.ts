@@ -49,7 +49,13 @@ export function nativeDevice(options: NativeDeviceOptions): DeviceFactory {
         : `no ${backend} device ${missing}, there are: ${found}`;
       throw new GpuError('GPU_NOT_SUPPORTED', message);
     }
-    return new OpenDevice(options, translated(backend, () => openWithPeers(driver, device, peers)));
+    const native = translated(backend, () => openWithPeers(driver, device, peers));
+    try {
+      return new OpenDevice(options, native);
+    } catch (error) {
+      native.close();
+      throw error;
+    }
   };
 }
 

@@ -15,8 +15,12 @@ import type { LoadedKernels } from './loaded-kernels.js';
 
 /**
  * A program on a device: lowered and loaded when it is compiled; running checks the labels that it
- * is given and hands over all launches at once. Only labels that it computes split them.
+ * is given and hands over all launches at once. Only labels that it computes, and `LAUNCHES_MAX`,
+ * split them.
  */
+
+/** Handed over at once: the addon takes 2^20 words, and a launch has up to 148. */
+const LAUNCHES_MAX = 4_096;
 
 /** What all programs of a backend share. */
 export interface DeviceParts {
@@ -153,6 +157,7 @@ export class DeviceRunner implements Runner<DeviceMemory> {
     for (const step of steps) {
       if (step.kind === 'labels') endRun(step);
       else launches.push(this.#launchOf(step));
+      if (launches.length === LAUNCHES_MAX) endRun(undefined);
     }
     endRun(undefined);
   }

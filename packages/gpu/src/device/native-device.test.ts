@@ -1,6 +1,10 @@
-import { beforeEach, expect, it } from 'vitest';
+import { createAllocator, createHostArena } from '@ganglion/memory';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import type { Program } from '../contract.js';
 import type { NativeDevice, NativeDriver } from '../contract/device.js';
 import { fakeDriver } from '../fixtures/native-driver.js';
+import { input, output } from '../testing/operations.js';
+import { cuda } from './cuda.js';
 import { nativeDevice } from './native-device.js';
 
 /** What all drivers of the addon have in common, on the fake of CUDA. */
@@ -20,4 +24,24 @@ it('closes a device whose first use fails', () => {
   });
   expect(open).toThrow(expect.objectContaining({ code: 'GPU_OUT_OF_MEMORY' }));
   expect(() => opened?.synchronize()).toThrow('the device is closed');
+});
+
+it('runs a program whose launches have more words than the addon takes at once', () => {
+  // A launch of 15 words for each shard of each sum.
+  const [shards, sums] = [1_024, 69];
+  const edges = Array.from({ length: shards + 1 }, (_, at) => at);
+  const outs = Array.from({ length: sums }, (_, at) => at + 1);
+  const program: Program = {
+    values: [input(shards, 1), ...outs.map(() => output(shards, 1))],
+    ops: outs.map((out) => ({ kind: 'shardColumnSum', a: 0, out, edges })),
+  };
+  const arena = createHostArena({ id: 34, sizeBytes: 65_536 });
+  const backend = cuda({ driver })({ arenas: [arena], allocator: createAllocator({ arena }) });
+  onTestFinished(() => backend.close());
+  const slots = program.values.map(() => backend.allocate(4 * shards));
+  const [given, last] = [Float32Array.from(edges.slice(1)), new Float32Array(shards)];
+  backend.write(slots[0] ?? -1, new Uint8Array(given.buffer));
+  backend.launch(backend.compile(program), slots);
+  backend.read(slots[sums] ?? -1, new Uint8Array(last.buffer));
+  expect(last).toEqual(given);
 });

@@ -317,6 +317,13 @@ test('a device that is newer than NVRTC has its kernels from PTX', ({ skip }) =>
   expect(withFakes('architecture=120', () => scaledBy(driver))).toEqual([5, 10, 15, 20]);
 });
 
+test('an NVRTC before 12, which knows no sm_90a, compiles for sm_90', ({ skip }) => {
+  const folder = fakeFolder('cuda');
+  if (folder === undefined) return skip('no fakes: build the addon on Linux');
+  const driver = driverIn('cuda', folder);
+  expect(withFakes('architecture=90 nvrtc=11', () => scaledBy(driver))).toEqual([5, 10, 15, 20]);
+});
+
 test('CUDA refuses a workgroup that is too deep at its build, not at a launch', ({ skip }) => {
   const folder = fakeFolder('cuda');
   if (folder === undefined) return skip('no fakes: build the addon on Linux');

@@ -111,7 +111,10 @@ std::string cudaArchitectureOf(const Api& api, const Target& target) {
                                            target.architecture + " any more: install an older one");
   }
   const int32_t found = *(after - 1);
-  if (found == 90 && wanted == 90) return "sm_90a";  // plain sm_90 has no wgmma
+  int32_t major = 0, minor = 0;
+  api.getVersion(&major, &minor);
+  // Plain sm_90 has no wgmma, and is all that NVRTC 11.8 knows.
+  if (found == 90 && wanted == 90 && major >= 12) return "sm_90a";
   return (found == wanted ? "sm_" : "compute_") + std::to_string(found);
 }
 

@@ -95,7 +95,7 @@ bool isKnown(const std::string& architecture) {
   if (architecture.rfind("gfx90a", 0) != 0) std::abort();
   return true;
 #else
-  if (architecture == "sm_90a") return true;
+  if (architecture == "sm_90a") return fake::setting("nvrtc", 12) >= 12;
   return std::any_of(std::begin(kArchitectures), std::end(kArchitectures), [&](int known) {
     return architecture == "sm_" + std::to_string(known) ||
            architecture == "compute_" + std::to_string(known);
@@ -195,7 +195,7 @@ FUNCTION(GetCUBIN, GetCode)(Program* program, char* code) { return give(program-
 #ifndef FAKE_HIP
 
 FUNCTION(Version, )(int* major, int* minor) {
-  *major = 12;
+  *major = fake::setting("nvrtc", 12);
   *minor = 4;
   return 0;
 }

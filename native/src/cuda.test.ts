@@ -324,6 +324,15 @@ test('an NVRTC before 12, which knows no sm_90a, compiles for sm_90', ({ skip })
   expect(withFakes('architecture=90 nvrtc=11', () => scaledBy(driver))).toEqual([5, 10, 15, 20]);
 });
 
+test('an NVRTC before 12 is told the language of the kernels for tensor cores', ({ skip }) => {
+  const folder = fakeFolder('cuda');
+  if (folder === undefined) return skip('no fakes: build the addon on Linux');
+  const device = driverIn('cuda', folder).open(0);
+  onTestFinished(() => device.close());
+  const text = `constexpr int kOne = 1;\n${SCALE}`;
+  expect(() => withFakes('nvrtc=11', () => device.build(text, 'scale', SHAPE))).not.toThrow();
+});
+
 test('CUDA refuses a workgroup that is too deep at its build, not at a launch', ({ skip }) => {
   const folder = fakeFolder('cuda');
   if (folder === undefined) return skip('no fakes: build the addon on Linux');

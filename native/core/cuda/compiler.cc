@@ -176,6 +176,7 @@ std::string compile(const Platform& platform, const std::string& folder, const T
   const std::string option =
       (platform.isCuda ? "--gpu-architecture=" : "--offload-arch=") + architecture;
   std::vector<const char*> options = {option.c_str()};
+  if (platform.isCuda) options.push_back("--std=c++17");  // the default from NVRTC 12 on only
   for (const std::string& one : platform.options) options.push_back(one.c_str());
   const Program program(api, text);
   const Status status = program.id == nullptr

@@ -115,6 +115,10 @@ std::mutex compiledMutex;
 int compile(Program& program, const std::vector<std::string>& options) {
   const std::string architecture = architectureOf(options);
   if (!isKnown(architecture)) return kInvalidOption;
+  // NVRTC 11 knows no `constexpr` unless it is told the language.
+  const bool isModern = fake::setting("nvrtc", 12) >= 12 ||
+                        std::count(options.begin(), options.end(), "--std=c++17") > 0;
+  if (!isModern && program.text.find("constexpr") != std::string::npos) return kCompilation;
   const std::string key = architecture + program.text;
   {
     const std::lock_guard<std::mutex> lock(compiledMutex);

@@ -1,8 +1,10 @@
 /**
  * Connections of other nodes, and their sessions with this one.
  *
- * Invariant: a session has one connection at a time; frames of one that was replaced or refused do
- * not count. So a node that has connected anew can send again what was not acknowledged.
+ * Invariants: (1) a session has one connection at a time; frames of one that was replaced or
+ * refused do not count. So a node that has connected anew can send again what was not acknowledged.
+ * (2) A greeting that a later one has overtaken counts as `replayed`: its connection was given up,
+ * and it would end the session that has begun since.
  */
 import type { Connection, ConnectionHandler, Timer } from '@ganglion/runtime/contract';
 import type { Fault, Receive } from './inbox.js';
@@ -28,6 +30,8 @@ const ACKNOWLEDGE_MS = 10;
 interface Sender {
   readonly inbox: Inbox;
   readonly receive: Receive;
+  /** Of the greeting that was taken last. */
+  serial: number;
   /** Undefined when it has closed. */
   connection: Connection | undefined;
 }
@@ -138,14 +142,16 @@ export class Arrivals {
   }
 
   /** The sender with its session, the one it had or another. */
-  #admit({ from, boot, to, session }: Greeting): Sender | LinkRefusal {
+  #admit({ from, boot, serial, to, session }: Greeting): Sender | LinkRefusal {
     const options = this.#options;
     const known = this.#senders.get(from);
     if (to !== options.id) return 'address';
     if (known === undefined && !this.#hasRoom()) return 'full';
     if (known !== undefined && boot < known.inbox.boot) return 'boot';
+    if (known?.inbox.boot === boot && serial <= known.serial) return 'replayed';
     if (!options.admits(from, boot)) return 'stranger';
     if (known?.inbox.boot === boot && isSameSession(known.inbox.id, session)) {
+      known.serial = serial;
       known.inbox.resume();
       return known;
     }
@@ -153,6 +159,7 @@ export class Arrivals {
     const inbox = new Inbox({ boot: options.boot, number: this.#sessions }, boot);
     return {
       inbox,
+      serial,
       receive: (frame, attachment) => {
         if (inbox.receipt !== undefined) this.#events.confirmed(from, inbox.receipt);
         if (!this.#isStopped) options.receive(from, frame, attachment);

@@ -24,6 +24,8 @@ export function isSameSession(one: SessionId | undefined, other: SessionId | und
 export interface Greeting {
   readonly from: string;
   readonly boot: number;
+  /** Rises with each greeting of that boot: connections overtake each other. */
+  readonly serial: number;
   /** Whom it means to reach: another node may have the address by now. */
   readonly to: string;
   /** The session that it goes on with; undefined for a first one. */
@@ -185,17 +187,17 @@ function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && Number(value) >= 0;
 }
 
-export function encodeGreeting({ from, boot, to, session }: Greeting): Uint8Array {
-  return codec.encode([from, to, boot, session?.boot ?? 0, session?.number ?? 0]);
+export function encodeGreeting({ from, boot, serial, to, session }: Greeting): Uint8Array {
+  return codec.encode([from, to, boot, serial, session?.boot ?? 0, session?.number ?? 0]);
 }
 
 export function decodeGreeting(frame: Uint8Array): Greeting | undefined {
   const [from, to, ...counts] = decodeFields(frame);
   if (typeof from !== 'string' || typeof to !== 'string') return undefined;
-  if (counts.length !== 3 || !counts.every(isCount)) return undefined;
-  const [boot = 0, sessionBoot = 0, number = 0] = counts;
+  if (counts.length !== 4 || !counts.every(isCount)) return undefined;
+  const [boot = 0, serial = 0, sessionBoot = 0, number = 0] = counts;
   const session = number === 0 ? undefined : { boot: sessionBoot, number };
-  return { from, boot, to, session };
+  return { from, boot, serial, to, session };
 }
 
 export function encodeWelcome({ session, received, frameBytesMax }: Welcome): Uint8Array {

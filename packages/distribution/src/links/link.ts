@@ -29,6 +29,8 @@ export interface LinkHome {
   malformed(): void;
   /** What has arrived here from the other node. */
   receipt(): Receipt | undefined;
+  /** The serial number of the next greeting. */
+  nextSerial(): number;
 }
 
 /** See the file's header. */
@@ -186,7 +188,8 @@ export class Link {
     if (this.#isOver) this.#close();
     else {
       const { session } = this.#outbox;
-      this.#send([encodeGreeting({ from: id, boot, to: this.#to, session })]);
+      const serial = this.#home.nextSerial();
+      this.#send([encodeGreeting({ from: id, boot, serial, to: this.#to, session })]);
     }
   }
 

@@ -489,21 +489,44 @@ describe('CLUSTER-C8: links()', () => {
   });
 });
 
+it('LINK-1: the late greeting of a connection that was given up ends no session', async () => {
+  const { network, told, start, pass, connect } = linkScene();
+  const greetings: Uint8Array[] = [];
+  await memoryTransport({ network }).listen('slow', () => ({
+    onFrame: (frame) => void greetings.push(frame.slice()),
+    onClose: () => undefined,
+  }));
+  let address = 'slow';
+  const [a, b] = [await start('a', { addressOf: () => address }), await start('b')];
+  a.send('b', bytes('1'));
+  await pass(10);
+  a.forget('b');
+  address = 'b';
+  a.send('b', bytes('2'));
+  await pass(100);
+  (await connect('b')).connection.send(greetings[0]);
+  a.send('b', bytes('3'));
+  await pass(1_000);
+  expect(told).toEqual(['notDelivered b: 1', 'a to b: 2', 'a to b: 3']);
+  expect(b.refusals.replayed).toBe(1);
+});
+
 describe('CLUSTER-C8: links() close and count a connection', () => {
-  const greeting = { from: 'x', boot: 2, to: 'a', session: undefined };
+  const greeting = { from: 'x', boot: 2, serial: 2, to: 'a', session: undefined };
   const batch = encodeBatch(1, { frames: [bytes('1')], bytes: 1 });
 
   it.each([
     ['that does not greet', [bytes('hello')], 'malformed', 0],
     ['that is meant for another node', [encodeGreeting({ ...greeting, to: 'b' })], 'address', 0],
     ['of an earlier start', [encodeGreeting({ ...greeting, boot: 1 })], 'boot', 0],
+    ['that repeats a greeting', [encodeGreeting({ ...greeting, serial: 1 })], 'replayed', 0],
     ['that repeats a batch', [encodeGreeting(greeting), batch, batch, batch], 'replayed', 1],
     ['that cuts one off', [encodeGreeting(greeting), batch.subarray(0, -1)], 'malformed', 0],
   ])('%s', async (_name, frames, reason, arrived) => {
     const { told, start, pass, connect } = linkScene();
     const a = await start('a');
     const honest = await connect('a');
-    honest.connection.send(encodeGreeting(greeting));
+    honest.connection.send(encodeGreeting({ ...greeting, serial: 1 }));
     await pass(10);
     const peer = await connect('a');
     for (const frame of frames) peer.connection.send(frame);
@@ -521,7 +544,7 @@ describe('CLUSTER-C8: links() close and count a connection', () => {
     for (const frame of [encodeGreeting(greeting), batch]) old.connection.send(frame);
     await pass(1);
     const next = await connect('a', (frame) => void welcomes.push(decodeWelcome(frame)));
-    next.connection.send(encodeGreeting({ ...greeting, session: welcomes[0]?.session }));
+    next.connection.send(encodeGreeting({ ...greeting, serial: 4, session: welcomes[0]?.session }));
     await pass(1);
     expect(welcomes.at(-1)).toMatchObject({ session: welcomes[0]?.session, received: 1 });
     expect([old.closes, next.closes]).toEqual([1, 0]);
@@ -529,6 +552,10 @@ describe('CLUSTER-C8: links() close and count a connection', () => {
     await pass(1);
     expect(told).toEqual(['x to a: 1', 'x to a: 2']);
     expect(Object.values(a.refusals).every((count) => count === 0)).toBe(true);
+    const late = await connect('a');
+    late.connection.send(encodeGreeting({ ...greeting, serial: 3 }));
+    await pass(1);
+    expect([late.closes, next.closes]).toEqual([1, 0]);
   });
 
   it('that says nothing, and one beyond the limit of nodes', async () => {

@@ -69,6 +69,7 @@ class NodeLinks implements Links {
   #due: Link[] = [];
   #timer: Timer | undefined;
   #listener: Listener | undefined;
+  #greetings = 0;
   #isStopped = false;
 
   constructor(options: ResolvedLinksOptions) {
@@ -146,6 +147,7 @@ class NodeLinks implements Links {
     const link = new Link(to, this.#options, {
       malformed: () => this.#count('malformed'),
       receipt: () => this.#arrivals.receiptFor(to),
+      nextSerial: () => (this.#greetings += 1),
     });
     this.#links.set(to, link);
     this.#timer ??= this.#options.timers.after(TICK_MS, () => this.#tick());

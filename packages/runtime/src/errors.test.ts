@@ -10,6 +10,6 @@ function codes(text: string): string[] {
 
 it('the README describes exactly the codes that there are', async () => {
   const [source, readme] = await Promise.all([read('errors.ts'), read('../README.md')]);
-  expect(codes(source)).toHaveLength(20);
+  expect(codes(source)).toHaveLength(21);
   expect(codes(readme)).toEqual(codes(source));
 });

@@ -269,6 +269,50 @@ test('WATCH-2: a restart is told without a monitor', async () => {
   expect(await settled(nodes, witness.ask.heard())).toEqual(['down crashed']);
 });
 
+/** Starts when it is let. */
+export const Slow = actor(import.meta.url, 'Slow', {
+  init: () => starts.allowed,
+  messages: { fail: {} },
+  receive: { fail: () => { throw new Error('as told'); } },
+});
+const starts = { allowed: Promise.resolve() };
+
+/** A supervised actor of b, which one of a monitors while b has no relation free. */
+async function watchedWithoutMonitor() {
+  const { nodes, a, b } = cluster({ relations: RELATIONS, behaviours: [Brief, Witness, Slow] });
+  const tree = await settled(nodes, b.supervise('T', supervisor({ children: [child('x', Slow)] })));
+  const watched = tree.ref('x');
+  b.main.names.register('x', watched);
+  const holder = await hoarder(nodes);
+  const witness = a.spawn(0, Witness);
+  witness.tell.monitor({ other: a.actorOn('b', 'x', Slow) });
+  await pass(nodes, 200, 100);
+  holder.tell.stop();
+  await nodes.settle();
+  return { nodes, b, watched, witness };
+}
+
+test('WATCH-2: an exit is told though a monitor comes free during the next start', async () => {
+  const { nodes, b, watched, witness } = await watchedWithoutMonitor();
+  starts.allowed = b.time.timers.sleep(500);
+  watched.tell.fail();
+  await pass(nodes, 800, 100);
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['down crashed']);
+});
+
+test('WATCH-2, LIVES-6: and though it comes free in the midst of the exit', async () => {
+  const { nodes, b, watched, witness } = await watchedWithoutMonitor();
+  const { exits } = b.workers[0].thread.relations;
+  const exited = exits.exited.bind(exits);
+  vi.spyOn(exits, 'exited').mockImplementationOnce((id, exit) => {
+    exited(id, exit);
+    b.time.advance(100);
+  });
+  watched.tell.fail();
+  await pass(nodes, 500, 100);
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['down crashed']);
+});
+
 test('INCOMING-5, BOND-3: a node without blocks goes on with what needs none', async () => {
   const { nodes, a, b } = cluster({ maxActors: 8 });
   const other = a.spawnOn('b', Brief);

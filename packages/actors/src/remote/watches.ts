@@ -10,7 +10,7 @@
 import { indexOfId } from '../actor-id.js';
 import type { ExitRecord } from '../exit-event.js';
 import { ActorBlock } from '../layouts.js';
-import { Phase, reasonNumber, reasonOf } from '../phases.js';
+import { EXITED, Phase, reasonNumber, reasonOf } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
@@ -132,24 +132,31 @@ export class Watches {
     for (const watch of this.#unrecorded.splice(0)) {
       const { peer, watched: { id, peers } } = watch;
       if (!peers.has(peer)) continue;
-      hasRoom &&= this.#record(peer, id);
+      // A start hides the exit before it until it completes, and may begin while this looks.
+      const before = this.#lastExited(id);
+      const isTried: boolean = hasRoom && this.#wordOf(id, 'phase') !== Phase.starting;
+      const isRecorded: boolean = isTried && this.#record(peer, id);
+      if (isTried) hasRoom = isRecorded;
       // After the monitor, which tells what is later than this.
-      const exited = this.#lastExited(id);
+      const exited = Math.max(before, this.#lastExited(id));
       const reason = reasonOf(this.#wordOf(id, 'exitReason')) ?? 'noActor';
       if (!this.#thread.isAlive(id.low, id.high)) {
-        if (!hasRoom) this.#tellEnd(peer, id, NO_ACTOR);
+        if (!isRecorded) this.#tellEnd(peer, id, NO_ACTOR);
         continue;
       }
       if (exited > watch.exited)
         this.#tell(peer, id, { reason, incarnation: exited, hasRun: true });
-      if (!hasRoom) this.#wait({ ...watch, exited: Math.max(exited, watch.exited) });
+      if (!isRecorded) this.#wait({ ...watch, exited: Math.max(exited, watch.exited) });
     }
   }
 
-  /** Never too high: the count of starts is read before the phase. */
+  /** Never too high: the count of starts is read before the phase. Not late either (LIVES-6). */
   #lastExited(id: IdWords): number {
     const starts = this.#wordOf(id, 'incarnation');
-    return this.#wordOf(id, 'phase') === Phase.down ? starts : Math.max(0, starts - 1);
+    const scheduled = this.#thread.blockOf(id.low) + ActorBlock.plain.scheduled;
+    const hasExited = Atomics.load(this.#thread.words, scheduled) === EXITED ||
+      this.#wordOf(id, 'phase') === Phase.down;
+    return hasExited ? starts : Math.max(0, starts - 1);
   }
 
   #wordOf({ low }: IdWords, name: 'incarnation' | 'exitReason' | 'phase'): number {

@@ -282,8 +282,8 @@ export class Lives {
       return;
     }
     const exit = this.exitOf(block, reason);
-    Atomics.store(words, block + SCHEDULED, EXITED);
     Atomics.store(words, block + EXIT_REASON, reasonNumber(reason));
+    Atomics.store(words, block + SCHEDULED, EXITED);
     this.storeDetail(block, text);
     // RELATIONS-7: before the phase, so that a successor tells again what was not told yet.
     this.thread.relations.exits.exited(this.idOf(block), exit);

@@ -103,11 +103,12 @@ export class SpirvBindings {
   }
 
   #blockOf({ access, type }: KernelMemory & { readonly space: 'device' }, isShared: boolean): Id {
+    // Without it, a barrier need not show a store to others of the group, or order it with theirs.
+    const stored = isShared ? [DECORATION.Coherent] : [];
     const decorations = {
       read: [DECORATION.NonWritable],
-      write: [DECORATION.NonReadable],
-      // Without it, a barrier need not show the others of a group what was stored.
-      readWrite: isShared ? [DECORATION.Coherent] : [],
+      write: [DECORATION.NonReadable, ...stored],
+      readWrite: stored,
     }[access];
     return this.#module.block(this.#module.elements(type), ...decorations);
   }

@@ -6,7 +6,7 @@ import { defineKernel } from './define.js';
 import { withInner } from './instructions.js';
 import type { SpirvDevice } from './spirv-writer.js';
 import { writeSpirv } from './spirv-writer.js';
-import { OP } from './spirv-words.js';
+import { DECORATION, OP } from './spirv-words.js';
 
 /** That modules are valid; what they compute, the conformance of devices says. */
 
@@ -125,6 +125,14 @@ function shufflesOn(subgroupSize: number): number {
 test('PORTABLE-2: what a subgroup has whole it shuffles, the rest goes through memory', () => {
   // Clusters of 4, 8 and 16, in workgroups of 16.
   expect([1, 4, 8, 16, 32].map(shufflesOn)).toEqual([0, 1, 2, 3, 0]);
+});
+
+test('in a kernel with a barrier all memory that is written is coherent', () => {
+  const module = writeSpirv(every, { features: [], exact: EXACT });
+  const coherent = module.filter((word, at) =>
+    word === ((4 << 16) | OP.MemberDecorate) && module[at + 3] === DECORATION.Coherent);
+  const written = every.memories.filter((of) => of.space === 'device' && of.access !== 'read');
+  expect(coherent.length).toBe(written.length);
 });
 
 test('an instruction that a device has in no way is refused', () => {

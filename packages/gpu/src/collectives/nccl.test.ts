@@ -97,3 +97,12 @@ it('GPU_NOT_SUPPORTED: devices of ROCm, of this process, and without a pool', as
   for (const device of [rocm, referenceDevice()(), cudaDevice({ driver })()].map(closedAtEnd))
     expect(() => nccl().createGroup(device)).toThrow(codeOf('GPU_NOT_SUPPORTED'));
 });
+
+it('refuses a transfer whose length would wrap to nothing', () => {
+  const [device] = open(1);
+  const group = nccl().createGroup(device);
+  const channel = closedAtEnd(nccl().connect({ group, device, rank: 0, worldSize: 1 }));
+  const whole = { buffer: device.allocate(4), first: 0, length: 2 ** 32, peer: 0 };
+  expect(() => channel.exchange([whole], [whole])).toThrow(codeOf('GPU_NOT_SUPPORTED'));
+  expect(() => channel.sum?.(whole)).toThrow(codeOf('GPU_NOT_SUPPORTED'));
+});

@@ -17,7 +17,7 @@ function connect({ group, device, rank, worldSize }: Membership): Channel {
     exchange: (sends, receives) =>
       call(device, (native) => native.exchange(channel, wordsOf(sends), wordsOf(receives))),
     sum: ({ buffer, first, length }) =>
-      call(device, (native) => native.sum(channel, buffer, first, length)),
+      call(device, (native) => native.sum(channel, buffer, first, wordOf(length))),
     poll: () => call(device, (native) => native.poll(channel)),
     close: () => call(device, (native) => native.disconnect(channel)),
   };
@@ -25,7 +25,13 @@ function connect({ group, device, rank, worldSize }: Membership): Channel {
 
 function wordsOf(transfers: readonly Transfer[]): Uint32Array {
   return Uint32Array.from(
-    transfers.flatMap(({ buffer, first, length, peer }) => [buffer, first, length, peer]));
+    transfers.flatMap(({ buffer, first, length, peer }) => [buffer, first, wordOf(length), peer]));
+}
+
+/** The largest buffer has one element more than a word counts. */
+function wordOf(length: number): number {
+  if (length < 2 ** 32) return length;
+  throw new GpuError('GPU_NOT_SUPPORTED', `${length} elements at once, the limit is 2^32 - 1`);
 }
 
 function call<Result>(device: Device, run: (native: NativeChannels) => Result): Result {

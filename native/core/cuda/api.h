@@ -27,6 +27,7 @@ using ExecutableId = struct ExecutableObject*;
 
 // Equal in CUDA and HIP.
 inline constexpr Status kSuccess = 0;
+inline constexpr Status kInvalidValue = 1;
 inline constexpr Status kNoDevice = 100;
 inline constexpr Status kInvalidDevice = 101;
 inline constexpr Status kPeerAccessUnsupported = 217;

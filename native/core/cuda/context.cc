@@ -137,9 +137,14 @@ std::unique_ptr<device::Kernel> Context::load(std::string code, const std::strin
                               std::to_string(items) + " work-items");
   }
   if (shape.sharedBytes > 0) {
-    stream_.check("reserving shared memory",
-                  api.setFunctionAttribute(kernel->function, kMaxDynamicSharedBytes,
-                                           static_cast<int32_t>(shape.sharedBytes)));
+    const Status status = api.setFunctionAttribute(kernel->function, kMaxDynamicSharedBytes,
+                                                   static_cast<int32_t>(shape.sharedBytes));
+    if (status == kInvalidValue) {
+      throw device::Failure(device::Reason::codeRefused,
+                            stream_.name + ": a workgroup cannot have " +
+                                std::to_string(shape.sharedBytes) + " bytes of shared memory");
+    }
+    stream_.check("reserving shared memory", status);
   }
   return kernel;
 }

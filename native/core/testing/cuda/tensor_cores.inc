@@ -5,7 +5,7 @@ FUNCTION(cuFuncSetAttribute, )(const Entry* function, int attribute, int value) 
   if (attribute != 8) misused("function attribute " + std::to_string(attribute) + " is set");
   // The least that any device from sm_80 on gives a block is 99 KiB.
   const int most = architectureOf(current->device) == 90 ? kMaxSharedBytes : 99 * 1024;
-  if (value > most) misused(std::to_string(value) + " bytes of shared memory are asked for");
+  if (value > most) return kInvalidValue;
   function->block->sharedBytes = value;
   return 0;
 }

@@ -120,7 +120,10 @@ export interface Device {
    */
   load(kernel: Kernel): LoadedKernel;
   unload(kernel: LoadedKernel): void;
-  /** Starts all, in order. @throws GpuError GPU_LAUNCH_INVALID; nothing ran then. */
+  /**
+   * Starts all, in order. Every device takes 4,096 at once.
+   * @throws GpuError GPU_LAUNCH_INVALID; nothing ran then.
+   */
   launch(launches: readonly KernelLaunch[]): void;
   /**
    * A graph of these launches (DEVICE-6); nothing runs. Devices without graphs have no such method.

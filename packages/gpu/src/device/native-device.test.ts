@@ -3,8 +3,9 @@ import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import type { Program } from '../contract.js';
 import type { NativeDevice, NativeDriver } from '../contract/device.js';
 import { fakeDriver } from '../fixtures/native-driver.js';
+import { sourceKernel } from '../tensor-cores/source-kernel.js';
 import { input, output } from '../testing/operations.js';
-import { cuda } from './cuda.js';
+import { cuda, cudaDevice } from './cuda.js';
 import { nativeDevice } from './native-device.js';
 
 /** What all drivers of the addon have in common, on the fake of CUDA. */
@@ -44,4 +45,31 @@ it('runs a program whose launches have more words than the addon takes at once',
   backend.launch(backend.compile(program), slots);
   backend.read(slots[sums] ?? -1, new Uint8Array(last.buffer));
   expect(last).toEqual(given);
+});
+
+it('says how many launches it takes at once when it is given more', () => {
+  const device = cudaDevice({ driver })();
+  onTestFinished(() => device.close());
+  const kernel =
+    device.load({ name: 'nothing', workgroup: [1, 1, 1], memories: [], uniforms: [], body: [] });
+  const launch = { kernel, groups: [0, 0, 0], buffers: [], uniforms: [] } as const;
+  device.launch(Array.from({ length: 2 ** 18 }, () => launch));
+  expect(() => device.launch(Array.from({ length: 2 ** 18 + 1 }, () => launch)))
+    .toThrow(expect.objectContaining({
+      code: 'GPU_LAUNCH_INVALID',
+      message: '262145 launches at once, of which this device takes 262144',
+    }));
+});
+
+it('refuses a kernel that wants more shared memory than a workgroup can have', () => {
+  const device = cudaDevice({ driver })();
+  onTestFinished(() => device.close());
+  const kernel = sourceKernel({
+    name: 'greedy', threads: 32, sharedBytes: 2 ** 20, buffers: { out: 'float' }, uniforms: {},
+    tensorMaps: 0, declarations: '', body: '',
+  });
+  expect(() => device.load(kernel)).toThrow(expect.objectContaining({
+    code: 'GPU_KERNEL_REFUSED',
+    message: expect.stringContaining('a workgroup cannot have 1048576 bytes of shared memory'),
+  }));
 });

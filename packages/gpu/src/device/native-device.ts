@@ -17,6 +17,9 @@ import { buildCode } from './refused-code.js';
 
 /** A device through a driver of the native addon: kernels become its language, launches words. */
 
+/** Of the launches that the addon takes at once. */
+const WORDS_MAX = 2 ** 20;
+
 export interface NativeDeviceOptions {
   /** What errors and `info` call it. */
   readonly backend: string;
@@ -235,7 +238,12 @@ export class OpenDevice implements Device {
     const tables = { limits: this.limits, kernels: this.#kernels, buffers: this.#buffers };
     checkLaunches(launches, tables);
     let length = 0;
-    for (const launch of launches) length = this.#encode(launch, length);
+    for (const [at, launch] of launches.entries()) {
+      length = this.#encode(launch, length);
+      if (length <= WORDS_MAX) continue;
+      const message = `${launches.length} launches at once, of which this device takes ${at}`;
+      throw new GpuError('GPU_LAUNCH_INVALID', message);
+    }
     return length;
   }
 

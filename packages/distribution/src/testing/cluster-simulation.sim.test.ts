@@ -28,3 +28,8 @@ describe('CLUSTER-C2: so do clusters most of whose nodes observe', () => {
     }
   });
 });
+
+it('CLUSTER-C9: an only voter keeps its disk, without which no cluster is left', async () => {
+  const report = await simulateCluster({ seed: 1, nodes: 3, votersMax: 1, windows: 6 });
+  expect(report.violations).toEqual([]);
+});

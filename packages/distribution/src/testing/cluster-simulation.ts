@@ -184,7 +184,8 @@ class ClusterSimulation {
     for (const machine of this.#machines) this.#start(machine);
     for (let window = 1; !isOver(window); window += 1) {
       this.#isHealed = false;
-      if (window > 1) await this.#loseDisk(this.#any());
+      // An only voter takes the cluster with it.
+      if (window > 1 && this.#votersMax > 1) await this.#loseDisk(this.#any());
       for (const { host } of this.#machines) this.#degradation.begin(host);
       await this.#trouble();
       for (const { host } of this.#machines) this.#degradation.end(host);

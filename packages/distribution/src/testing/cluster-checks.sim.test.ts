@@ -41,7 +41,7 @@ function commitAlone(): void {
 
 function loseWrites(): void {
   vi.spyOn(Replica.prototype, 'do').mockImplementation(async ({ kind }) =>
-    (kind === 'compareAndSet' ? false : undefined));
+    ({ output: kind === 'compareAndSet' ? false : undefined }));
 }
 
 function throwAtMessages(): void {

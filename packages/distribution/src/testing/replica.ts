@@ -5,8 +5,19 @@ import type { KeyValueInput, RegisterOutput } from './model.js';
 export type StoreInput = KeyValueInput<number>;
 export type StoreOutput = RegisterOutput<number>;
 
+/** What a client is told; of a read, without an index. */
+export interface Answer {
+  readonly output: StoreOutput;
+  readonly index?: number;
+}
+
 /** Commands whose results are kept for those who have proposed them. */
 const RESULTS_MAX = 10_000;
+
+/** What stands for a change in the log. */
+export function commandOf(input: StoreInput): string {
+  return JSON.stringify(input);
+}
 
 /** See the file's header. */
 export class Replica {
@@ -23,26 +34,27 @@ export class Replica {
   }
 
   /** Applies what is committed, until the consensus stops. @param each is told of each command */
-  async run(each: (index: number, text: string) => void): Promise<void> {
+  async run(each: (index: number, text: string, output: StoreOutput) => void): Promise<void> {
     for await (const { index, command } of this.#consensus.committed(1)) {
       const text = this.#decoder.decode(command);
-      this.#results.set(index, this.#apply(JSON.parse(text) as StoreInput)); // its own text
+      const output = this.#apply(JSON.parse(text) as StoreInput); // its own text
+      this.#results.set(index, output);
       this.#results.delete(index - RESULTS_MAX);
       this.applied = index;
-      each(index, text);
+      each(index, text, output);
       if (this.#waiting.some((waiter) => waiter.index <= index)) this.#wake();
     }
   }
 
-  async do(input: StoreInput): Promise<StoreOutput> {
+  async do(input: StoreInput): Promise<Answer> {
     if (input.kind === 'read') {
       await this.#consensus.read();
       await this.#reach(this.#consensus.status().committedIndex);
-      return this.#values.get(input.key);
+      return { output: this.#values.get(input.key) };
     }
-    const index = await this.#consensus.propose(new TextEncoder().encode(JSON.stringify(input)));
+    const index = await this.#consensus.propose(new TextEncoder().encode(commandOf(input)));
     await this.#reach(index);
-    return this.#results.get(index);
+    return { output: this.#results.get(index), index };
   }
 
   /** The same for equal stores. */

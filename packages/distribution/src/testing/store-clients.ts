@@ -15,6 +15,8 @@ import { checkLinearizable } from './linearizability.js';
 import { keyValueModel } from './model.js';
 import { Replica } from './replica.js';
 import type { StoreInput, StoreOutput } from './replica.js';
+import { settledHistory } from './settled-history.js';
+import type { Commit } from './settled-history.js';
 
 /** Where events and faults go. */
 export interface StoreWatcher {
@@ -48,7 +50,10 @@ export class StoreClients {
   readonly #running = new Map<string, Running>();
   /** Commands as whoever was first applied them, by index. */
   readonly #commands = new Map<number, string>();
-  #written = 0;
+  /** Those of them whose result no client has got. */
+  readonly #unanswered = new Map<number, Commit>();
+  /** The length of the history, and so a value that nobody has written yet. */
+  #calls = 0;
   #checkedAt = 0;
 
   /** @param thinkMsMax of a client between two calls, at most */
@@ -73,7 +78,7 @@ export class StoreClients {
     const clients = Array.from({ length: CLIENTS }, (_, n) =>
       this.#use(running, `${id} client ${n}`, { timers, random: random.fork(`client ${n}`) }));
     await Promise.all([
-      replica.run((index, text) => this.#applied(id, index, text)), ...clients,
+      replica.run((...applied) => this.#applied(id, ...applied)), ...clients,
     ]);
   }
 
@@ -104,14 +109,18 @@ export class StoreClients {
 
   /** After each window: what is new since the one before. */
   checkWindow(window: number): void {
-    const history = this.#recorder.history();
+    const history = this.#history();
     this.#check(`window ${window}`, historyTail(history, this.#checkedAt));
     this.#checkedAt = history.at(-1)?.calledAt ?? 0;
   }
 
   /** At the end. */
   checkHistory(): void {
-    this.#check('the whole run', this.#recorder.history());
+    this.#check('the whole run', this.#history());
+  }
+
+  #history(): readonly Operation<StoreInput, StoreOutput>[] {
+    return settledHistory(this.#recorder.history(), [...this.#unanswered.values()]);
   }
 
   #check(what: string, history: readonly Operation<StoreInput, StoreOutput>[]): void {
@@ -132,7 +141,9 @@ export class StoreClients {
       const call = this.#recorder.call(client, input);
       calls.set(client, this.#watcher.clock.monotonicMs());
       try {
-        call.return(await replica.do(input));
+        const { output, index } = await replica.do(input);
+        call.return(output);
+        if (index !== undefined) this.#unanswered.delete(index);
       } catch (error) {
         const code = error instanceof DistributionError ? error.code : undefined;
         if (code === 'DISTRIBUTION_STOPPED') return;
@@ -149,7 +160,7 @@ export class StoreClients {
 
   #draw(random: Random): StoreInput {
     const key = `k${random.below(KEYS)}`;
-    const value = (this.#written += 1);
+    const value = (this.#calls += 1);
     switch (random.below(6)) {
       case 0:
         return { kind: 'compareAndSet', key, expected: value - 1 - random.below(20), value };
@@ -163,7 +174,9 @@ export class StoreClients {
     }
   }
 
-  #applied(id: string, index: number, text: string): void {
+  #applied(id: string, index: number, text: string, output: StoreOutput): void {
+    if (!this.#commands.has(index))
+      this.#unanswered.set(index, { command: text, output, calls: this.#calls });
     const known = this.#commands.get(index) ?? text;
     this.#commands.set(index, known);
     if (known !== text) this.#watcher.violate(`one order: ${id} has another command ${index}`);

@@ -50,3 +50,13 @@ it('asks another when one is silent or knows no leader, any node if it knows no 
   }
   expect(asked.size).toBe(0);
 });
+
+it('SOURCE-1: asks any node after each fourth answer without a leader', () => {
+  const { source } = sourceOf(['a', ...Array.from({ length: 1_000 }, (_, n) => `other ${n}`)]);
+  const areMembers = Array.from({ length: 10 }, () => {
+    const asked = source.next(MEMBERS, true) ?? '';
+    source.answered(asked, false, false);
+    return asked === 'a';
+  });
+  expect(areMembers.flatMap((isMember, at) => (isMember ? [] : [at]))).toEqual([4, 8]);
+});

@@ -4,6 +4,8 @@ import type { Random } from '@ganglion/runtime/contract';
 const PAUSE_TICKS = 5;
 /** For an answer, until another node is asked. */
 const PATIENCE_TICKS = 10;
+/** Answers in a row without a leader, after which any node is asked once. */
+const UNLED_MAX = 4;
 
 export interface SourceParts {
   readonly random: Random;
@@ -11,7 +13,12 @@ export interface SourceParts {
   readonly contacts: () => readonly string[];
 }
 
-/** Whom a node asks for the log that no leader sends it, and when: one node at a time. */
+/**
+ * Whom a node asks for the log that no leader sends it, and when: one node at a time.
+ *
+ * SOURCE-1: while the members know no leader, now and then any node is asked. The group may have
+ *   gone on without those whom this node takes for it, and they may be asking each other.
+ */
 export class Source {
   readonly #parts: SourceParts;
   #asked: string | undefined;
@@ -20,6 +27,8 @@ export class Source {
   #hasMore = false;
   /** Since the last question. */
   #ticks = PAUSE_TICKS;
+  /** Answers since one knew a leader. */
+  #unled = 0;
 
   constructor(parts: SourceParts) {
     this.#parts = parts;
@@ -31,7 +40,7 @@ export class Source {
 
   /**
    * Whom to ask now, if it is time; the same node as long as it answers and knows a leader.
-   * @param members of the group; others are asked only where none of these is known
+   * @param members of the group; others are asked where none of these is known, and by SOURCE-1
    * @param isWaiting there are calls that wait for the log
    */
   next(members: readonly string[], isWaiting: boolean): string | undefined {
@@ -42,7 +51,8 @@ export class Source {
     const { random, contacts } = this.#parts;
     const known = contacts();
     const knownMembers = known.filter((id) => members.includes(id));
-    const choice = knownMembers.length > 0 ? knownMembers : known;
+    const isInDoubt = this.#unled > 0 && this.#unled % UNLED_MAX === 0;
+    const choice = knownMembers.length > 0 && !isInDoubt ? knownMembers : known;
     if (choice.length === 0) return undefined;
     const isKept = this.#isAnswered && this.#asked !== undefined && choice.includes(this.#asked);
     if (!isKept) this.#asked = choice[random.below(choice.length)];
@@ -59,6 +69,7 @@ export class Source {
     if (from !== this.#asked) return;
     this.#isAnswered = true;
     this.#hasMore = hasMore;
+    this.#unled = isLed ? 0 : this.#unled + 1;
     if (!isLed) this.#asked = undefined;
   }
 }

@@ -40,7 +40,8 @@ interface Running {
 }
 
 const CLIENTS = 3;
-const KEYS = 5;
+/** Or one for each member: a check takes time exponential in the calls that overlap on a key. */
+const KEYS_MIN = 5;
 
 /** See the file's header. */
 export class StoreClients {
@@ -159,7 +160,7 @@ export class StoreClients {
   }
 
   #draw(random: Random): StoreInput {
-    const key = `k${random.below(KEYS)}`;
+    const key = `k${random.below(Math.max(KEYS_MIN, this.#running.size))}`;
     const value = (this.#calls += 1);
     switch (random.below(6)) {
       case 0:

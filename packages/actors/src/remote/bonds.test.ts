@@ -8,6 +8,7 @@ import { ref, reply, u32, value } from '../kinds.js';
 import { Notices } from '../notices.js';
 import { Signal } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
+import { Relations } from '../relations.js';
 import { imageOf, placeActor } from '../spawn.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
@@ -310,6 +311,23 @@ test('WATCH-2, LIVES-6: and though it comes free in the midst of the exit', asyn
   });
   watched.tell.fail();
   await pass(nodes, 500, 100);
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['down crashed']);
+});
+
+test('WATCH-2: and though the next start begins while the monitor is made', async () => {
+  const { nodes, b, watched, witness } = await watchedWithoutMonitor();
+  starts.allowed = b.time.timers.sleep(500);
+  watched.tell.fail();
+  b.step(0);
+  b.ends.find(({ name }) => name === 'control')?.step();
+  const making = vi.spyOn(Relations.prototype, 'make');
+  making.mockImplementationOnce(function (this: Relations, ...given) {
+    making.mockRestore();
+    b.step(0);
+    return this.make(...given);
+  });
+  b.time.advance(100);
+  await pass(nodes, 800, 100);
   expect(await settled(nodes, witness.ask.heard())).toEqual(['down crashed']);
 });
 

@@ -60,3 +60,11 @@ it('SOURCE-1: asks any node after each fourth answer without a leader', () => {
   });
   expect(areMembers.flatMap((isMember, at) => (isMember ? [] : [at]))).toEqual([4, 8]);
 });
+
+it('SOURCE-1: asks only members while some answers know a leader', () => {
+  const { source } = sourceOf(['a', 'x', 'y', 'z']);
+  for (let times = 1; times <= 20; times += 1) {
+    expect(source.next(MEMBERS, true)).toBe('a');
+    source.answered('a', times % 3 === 0, false);
+  }
+});

@@ -8,10 +8,21 @@ namespace {
 
 const Memory& memoryOf(const device::Memory& memory) { return static_cast<const Memory&>(memory); }
 
+std::unique_ptr<Batch> batchIfRoom(const LogicalDevice& device, const Layout& layout) {
+  try {
+    return std::make_unique<Batch>(device, layout);
+  } catch (const device::Failure& failure) {
+    if (failure.reason != device::Reason::outOfMemory) throw;
+    return nullptr;
+  }
+}
+
 }  // namespace
 
 Context::Context(const Api& api, const Hardware& hardware)
-    : device_(api, hardware), layout_(device_), timeline_(device_) {}
+    : device_(api, hardware), layout_(device_), timeline_(device_) {
+  batches_[0] = std::make_unique<Batch>(device_, layout_);
+}
 
 Context::~Context() { device_.api.deviceWaitIdle(device_.id); }
 
@@ -33,10 +44,11 @@ std::unique_ptr<device::Memory> Context::importMemory(void* bytes, uint64_t size
 
 Batch& Context::begin() {
   const uint64_t ended = timeline_.ended();
-  Batch* oldest = nullptr;
+  Batch* oldest = batches_[0].get();
   for (std::unique_ptr<Batch>& batch : batches_) {
-    if (batch == nullptr) batch = std::make_unique<Batch>(device_, layout_);
-    if (oldest == nullptr || batch->number < oldest->number) oldest = batch.get();
+    if (batch == nullptr) batch = batchIfRoom(device_, layout_);
+    if (batch == nullptr) break;
+    if (batch->number < oldest->number) oldest = batch.get();
     if (oldest->number <= ended) break;
   }
   timeline_.wait(oldest->number);

@@ -41,7 +41,7 @@ class Context final : public device::Context {
   const LogicalDevice device_;
   const Layout layout_;
   Timeline timeline_;
-  // Made when those before them are busy.
+  // The first at once, so that a full device can be read; others when those before them are busy.
   std::unique_ptr<Batch> batches_[kBatches];
 };
 

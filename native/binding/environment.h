@@ -41,6 +41,7 @@ inline constexpr char kDeviceOutOfMemory[] = "DEVICE_OUT_OF_MEMORY";
 inline constexpr char kInterrupted[] = "NATIVE_INTERRUPTED";
 inline constexpr char kLabelOutOfRange[] = "NATIVE_LABEL_OUT_OF_RANGE";
 inline constexpr char kLevelUnknown[] = "NATIVE_LEVEL_UNKNOWN";
+inline constexpr char kOutOfMemory[] = "NATIVE_OUT_OF_MEMORY";
 inline constexpr char kOutOfRange[] = "NATIVE_OUT_OF_RANGE";
 inline constexpr char kPinFailed[] = "NATIVE_PIN_FAILED";
 inline constexpr char kProgramMalformed[] = "NATIVE_PROGRAM_MALFORMED";

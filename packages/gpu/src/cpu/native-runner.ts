@@ -1,4 +1,5 @@
 import type { NativeKernels, Program, ValueId } from '../contract.js';
+import type { GpuErrorCode } from '../errors.js';
 import { GpuError } from '../errors.js';
 import { bindValue, encodeProgram } from './native-program.js';
 import type { CpuRunner, Memory } from './runner.js';
@@ -9,8 +10,11 @@ import type { CpuRunner, Memory } from './runner.js';
  * alternate between two generations check and place nothing again.
  */
 
-/** Code of the RangeError with which the addon refuses labels; what else it refuses passes on. */
-const LABEL_CODE = 'NATIVE_LABEL_OUT_OF_RANGE';
+/** Codes of the addon that the contract has its own for; what else it throws passes on. */
+const CODES: ReadonlyMap<unknown, GpuErrorCode> = new Map([
+  ['NATIVE_LABEL_OUT_OF_RANGE', 'GPU_LABEL_OUT_OF_RANGE'],
+  ['NATIVE_OUT_OF_MEMORY', 'GPU_OUT_OF_MEMORY'],
+]);
 
 /** @param program validated. @throws GpuError GPU_NOT_SUPPORTED where its encoding is too long. */
 export function createNativeRunner(program: Program, kernels: NativeKernels): CpuRunner {
@@ -28,9 +32,10 @@ function runnerOf(program: Program, words: Int32Array, kernels: NativeKernels): 
       try {
         kernels.run(words, words.length);
       } catch (error) {
-        if (!(error instanceof RangeError) || !('code' in error)) throw error;
-        if (error.code !== LABEL_CODE) throw error;
-        throw new GpuError('GPU_LABEL_OUT_OF_RANGE', error.message, { cause: error });
+        if (!(error instanceof Error) || !('code' in error)) throw error;
+        const code = CODES.get(error.code);
+        if (code === undefined) throw error;
+        throw new GpuError(code, error.message, { cause: error });
       }
     },
   };

@@ -32,26 +32,30 @@ export function laneSum(n: number, each: (i: number) => number): number {
   return foldLanes(sumLanes, 0, 1);
 }
 
-/**
- * out[outOffset + j] = sum over rows [from, to) of a(rows, n). `lanes` is scratch of LANES · n.
- */
+/** Columns that are summed at a time: lanes for all of a row would be 16 times as large as it. */
+const COLUMNS = 256;
+const columnLanes = new Float32Array(LANES * COLUMNS);
+
+/** out[outOffset + j] = sum over rows [from, to) of a(rows, n). */
 export function columnSums(
   a: Float32Array,
   rows: { readonly from: number; readonly to: number },
   n: number,
   out: Float32Array,
   outOffset: number,
-  lanes: Float32Array,
 ): void {
-  lanes.fill(0, 0, LANES * n);
-  for (let row = rows.from; row < rows.to; row += 1) {
-    const lane = ((row - rows.from) % LANES) * n;
-    const at = row * n;
-    for (let j = 0; j < n; j += 1) {
-      lanes[lane + j] = (lanes[lane + j] as number) + (a[at + j] as number);
+  for (let first = 0; first < n; first += COLUMNS) {
+    const count = Math.min(COLUMNS, n - first);
+    const lanes = columnLanes.fill(0, 0, LANES * count);
+    for (let row = rows.from; row < rows.to; row += 1) {
+      const lane = ((row - rows.from) % LANES) * count;
+      const at = row * n + first;
+      for (let j = 0; j < count; j += 1) {
+        lanes[lane + j] = (lanes[lane + j] as number) + (a[at + j] as number);
+      }
     }
+    for (let j = 0; j < count; j += 1) out[outOffset + first + j] = foldLanes(lanes, j, count);
   }
-  for (let j = 0; j < n; j += 1) out[outOffset + j] = foldLanes(lanes, j, n);
 }
 
 /** What `crossEntropyRows` reads and writes; logits and gradient (m,n), labels and losses (m). */

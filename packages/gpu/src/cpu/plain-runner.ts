@@ -219,10 +219,9 @@ class StepBuilder {
     const [, ...rest] = this.#program.values[op.a]?.shape ?? [];
     const n = elementCount(rest);
     const ranges = shardsOf(op.edges);
-    const lanes = new Float32Array(LANES * n);
     return ({ f32 }) => {
       ranges.forEach((rows, shard) => {
-        columnSums(at(f32, op.a), rows, n, at(f32, op.out), shard * n, lanes);
+        columnSums(at(f32, op.a), rows, n, at(f32, op.out), shard * n);
       });
     };
   }

@@ -3,6 +3,7 @@ import { createTape } from '../tape.js';
 import { plainKernels } from './plain-kernels.js';
 import type { PlainKernels } from './plain-kernels.js';
 import { createPlainRunner } from './plain-runner.js';
+import { viewGradientRows } from './plain-view.js';
 
 test.each([[0, 0], [1, 1]])('rows of %i elements take %i kernels', (columns, expected) => {
   const tape = createTape();
@@ -28,4 +29,21 @@ test.each([[0, []], [1, [81]]])('the gradient of %i filters takes windows %j', (
   };
   createPlainRunner(tape.program(), { ...plainKernels, memory });
   expect(taken).toEqual(expected);
+});
+
+test('the gradient of a view without elements is zeros, and visits none of its rows', () => {
+  let visits = 0;
+  const view = {
+    offset: 0,
+    sizes: [1_000, 0],
+    strides: new Proxy([0, 0], {
+      get: () => {
+        visits += 1;
+        return 0;
+      },
+    }),
+  };
+  const out = Float32Array.of(1, 2);
+  viewGradientRows(new Float32Array(0), out, view, { batch: 2, whole: 1, viewed: 0 });
+  expect([visits, ...out]).toEqual([0, 0, 0]);
 });

@@ -58,6 +58,7 @@ export function viewGradientRows(
   sizes: ViewSizes,
 ): void {
   out.fill(0, 0, sizes.batch * sizes.whole);
+  if (sizes.viewed === 0) return; // it may still have 2^30 rows for each sample
   let from = 0;
   for (let b = 0; b < sizes.batch; b += 1) {
     const to = b * sizes.whole;

@@ -140,6 +140,16 @@ test.for([
     .toBe(true);
 });
 
+test('both sides of dispatch/matmul do their work in one process', () => {
+  const { status, out, err } = bench(
+    'dispatch', '--case', 'matmul', '--size', 'small', '--samples', '2', '--json',
+  );
+  expect([status, err]).toEqual([0, '']);
+  const note = expect.stringContaining('selected and direct in one process');
+  expect(jsonLines(out)).toMatchObject(['ganglion', 'direct'].map((subject) =>
+    ({ subject, samples: 2, completed: 2_000, check: 'row 0 1 2 3', note })));
+});
+
 test('bare threads with a MessagePort do the work of crossworker', { tags: 'long' }, () => {
   const { status, out, err } = bench(
     'actors', '--case', 'crossworker', '--size', 'small', '--peer', 'messageport', '--samples', '1',

@@ -1,7 +1,7 @@
 /**
- * Products of 4 × 4 matrices on the cpu backend, one call each. Arguments: `selected` (from a set
- * of backends, by name, for every product) or `direct`, and products of a sample. Every product
- * reads what the one before wrote, so that none can be left out.
+ * Products of 4 × 4 matrices on the cpu backend, one call each. Arguments: the ways that samples
+ * take by turns, `selected` (from a set of backends, by name, for every product) or `direct`, and
+ * products of a sample. Every product reads what the one before wrote, so that none is left out.
  */
 import { backends, cpu } from '@ganglion/gpu';
 import type { Backend, MatmulCall } from '@ganglion/gpu/contract';
@@ -17,8 +17,8 @@ const WARMUPS = 20_000;
 const CYCLE = [0, 1, 0, 0, 0, 0, 1, 0, 0, 0, 0, 1, 1, 0, 0, 0] as const;
 const START = Array.from({ length: N * N }, (_, index) => index);
 
-const [way, countText] = process.argv.slice(2);
-const count = Number(countText);
+const ways = process.argv.slice(2, -1);
+const count = Number(process.argv.at(-1));
 const arena = createHostArena({ id: 1, sizeBytes: ARENA_BYTES });
 const components = { arenas: [arena], allocator: createAllocator({ arena }) };
 const addon = tryNative();
@@ -59,15 +59,18 @@ const set = backends(factory)(components);
 const alone = factory(components);
 const direct = alone.matmul;
 const selected = runner(set.selectBackend('cpu'), () => set.selectBackend('cpu').matmul);
-const { run, result } = way === 'selected' ? selected : runner(alone, () => direct);
-run(WARMUPS);
+const runners = ways.map((way) => (way === 'selected' ? selected : runner(alone, () => direct)));
+for (const { run } of runners) run(WARMUPS);
+let turn = -1;
 
 await serveSamples({
-  note: `${alone.info.name}, ${way}`,
-  prepare: () => undefined,
-  run: () => Promise.resolve(run(count)),
+  note: `${alone.info.name}, ${ways.join(' and ')} in one process`,
+  prepare: () => {
+    turn = (turn + 1) % runners.length;
+  },
+  run: () => Promise.resolve(runners[turn].run(count)),
   judge: (completed) => {
-    const found = result(completed);
+    const found = runners[turn].result(completed);
     const want = expected(completed);
     const check = `row ${found.slice(0, N).join(' ')}`;
     return found.every((x, at) => x === want[at])

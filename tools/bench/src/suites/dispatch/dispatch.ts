@@ -9,7 +9,7 @@ import type { BenchCase, Contestant, Metric, Suite } from '../../harness/bench-c
 import { startLineChild } from '../../harness/line-child.js';
 import { trainingStep } from './launch-step.js';
 
-const PRODUCTS = 100_000;
+const PRODUCTS = 5_000;
 const SMALL_PRODUCTS = 2_000;
 const LIMIT_MS = 60_000;
 const NS_PER_SECOND = 1e9;
@@ -41,17 +41,23 @@ function contestant(
   return { subject, metrics: [{ ...time, name: metric }], start };
 }
 
+/**
+ * Both sides are one process, and their samples are short: two processes lie on two cores, whose
+ * speeds on a shared host differ by more than the 3 % that are asked about.
+ */
 const matmul: BenchCase = {
   suite: 'dispatch',
   name: 'matmul',
-  samples: 51,
+  samples: 999,
   peers: ['direct'],
   plan(size, peers) {
     const intended = size === 'small' ? SMALL_PRODUCTS : PRODUCTS;
-    const child = './dispatch-child.js';
-    const ours = contestant('ganglion', 'time', [child, 'selected'], intended);
-    const direct = contestant('direct', 'time', [child, 'direct'], intended);
-    const contestants = peers.includes('direct') ? [ours, direct] : [ours];
+    const others = peers.filter((peer) => peer === 'direct');
+    const args = ['./dispatch-child.js', 'selected', ...others] as const;
+    const ours = contestant('ganglion', 'time', args, intended);
+    let running: ReturnType<Contestant['start']> | undefined;
+    const start: Contestant['start'] = () => (running ??= ours.start());
+    const contestants = ['ganglion', ...others].map((subject) => ({ ...ours, subject, start }));
     return { intended, work: 'products', contestants };
   },
 };

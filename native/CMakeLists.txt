@@ -30,6 +30,18 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
   # gcc's own AVX-512 header reads a vector before writing it, on purpose.
   set(avx512_flags -mavx512f -Wno-uninitialized -Wno-maybe-uninitialized)
   set(avx512bf16_flags ${avx512_flags} -mavx512bw -mavx512vl -mavx512bf16)
+  # Skylake and its kin decode a loop anew in every round if one of its jumps touches a boundary of
+  # 32 bytes (Intel's Jump Conditional Code erratum). A tile that lay so lost a seventh.
+  include(CheckCXXCompilerFlag)
+  set(padding -mbranches-within-32B-boundaries)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    set(padding -Wa,${padding})
+  endif()
+  check_cxx_compiler_flag(${padding} GANGLION_PADS_JUMPS)
+  if(GANGLION_PADS_JUMPS)
+    list(APPEND avx2_flags ${padding})
+    list(APPEND avx512_flags ${padding})
+  endif()
 elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
   list(APPEND levels neon)
   # Before it has given out registers, gcc moves loads so far up that the sums of a tile spill.

@@ -35,3 +35,11 @@ if(NOT GANGLION_SANITIZE AND CMAKE_NM)
       -DOBJECT=$<TARGET_OBJECTS:level_${level}> -P ${CMAKE_SOURCE_DIR}/core/symbols.cmake)
   endforeach()
 endif()
+
+# No test of results shows that the padding of CMakeLists.txt is gone.
+if(GANGLION_PADS_JUMPS AND NOT GANGLION_SANITIZE AND CMAKE_OBJDUMP)
+  foreach(level avx2 avx512)
+    add_test(NAME jumps_${level} COMMAND ${CMAKE_COMMAND} -DOBJDUMP=${CMAKE_OBJDUMP}
+      -DOBJECT=$<TARGET_OBJECTS:level_${level}> -P ${CMAKE_SOURCE_DIR}/core/jumps.cmake)
+  endforeach()
+endif()

@@ -1,0 +1,18 @@
+# Fails if a conditional jump of OBJECT crosses a boundary of 32 bytes, or ends at one.
+execute_process(COMMAND ${OBJDUMP} --disassemble ${OBJECT} OUTPUT_VARIABLE listing
+  RESULT_VARIABLE status)
+string(REGEX MATCHALL "[0-9a-f]+:[ \t]+(7.|0f 8. .. .. ..) ..[ \t]+j" jumps "${listing}")
+if(NOT status EQUAL 0 OR NOT jumps)
+  message(FATAL_ERROR "${OBJDUMP} shows no jumps in ${OBJECT}")
+endif()
+foreach(jump IN LISTS jumps)
+  string(REGEX MATCH "^[0-9a-f]+" address "${jump}")
+  set(bytes 2)
+  if(jump MATCHES ":[ \t]+0f")
+    set(bytes 6)
+  endif()
+  math(EXPR end "0x${address} % 32 + ${bytes}")
+  if(end GREATER_EQUAL 32)
+    message(FATAL_ERROR "the jump at ${address} touches a boundary of 32 bytes")
+  endif()
+endforeach()

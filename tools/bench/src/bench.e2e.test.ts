@@ -54,7 +54,7 @@ const CASES: readonly Case[] = [
   ['actors', 'crossworker', ['throughput', 'throughput_fresh', 'round_trip'], /^count 2000$/],
   ['actors', 'skynet', ['time'], /^sum 499500 peak \d{2,4}$/],
   ['actors', 'steal', ['efficiency'], /^sum -?\d+$/],
-  ['dispatch', 'matmul', ['time'], /^row 0 1 2 3$/],
+  ['dispatch', 'matmul', ['time'], /^selected row 0 1 2 3$/],
   ['dispatch', 'step', ['time', 'time_apart'], /^results [\da-f]{16}$/],
   ['gemm', 'f32-512', ['throughput'], /^sum -39\.721 error \d\.\de-\d$/],
   ['gemm', 'f32-1024', ['throughput'], /^sum -39\.721 error \d\.\de-\d$/],
@@ -146,8 +146,11 @@ test('both sides of dispatch/matmul do their work in one process', () => {
   );
   expect([status, err]).toEqual([0, '']);
   const note = expect.stringContaining('selected and direct in one process');
-  expect(jsonLines(out)).toMatchObject(['ganglion', 'direct'].map((subject) =>
-    ({ subject, samples: 2, completed: 2_000, check: 'row 0 1 2 3', note })));
+  const both = { samples: 2, completed: 2_000, note };
+  expect(jsonLines(out)).toMatchObject([
+    { ...both, subject: 'ganglion', check: 'selected row 0 1 2 3' },
+    { ...both, subject: 'direct', check: 'direct row 0 1 2 3' },
+  ]);
 });
 
 test('bare threads with a MessagePort do the work of crossworker', { tags: 'long' }, () => {

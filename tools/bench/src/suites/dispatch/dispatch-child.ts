@@ -72,7 +72,8 @@ await serveSamples({
   judge: (completed) => {
     const found = runners[turn].result(completed);
     const want = expected(completed);
-    const check = `row ${found.slice(0, N).join(' ')}`;
+    const way = runners[turn] === selected ? 'selected' : 'direct';
+    const check = `${way} row ${found.slice(0, N).join(' ')}`;
     return found.every((x, at) => x === want[at])
       ? { completed, check }
       : { refused: `${check} after ${completed} products` };

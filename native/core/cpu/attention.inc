@@ -3,13 +3,15 @@
 
 constexpr float kLaneNumbers[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15};
 
-// Numbers that one row of scores takes.
-inline int64_t paddedTokens(int64_t tokens) { return wholeVectors(tokens); }
+// Numbers that the scores of one query take.
+inline int64_t paddedTokens(int64_t tokens) { return partsOf(tokens, kScoreLine) * kScoreLine; }
 
 // to[d * padded + token] = rows[token][d]; what lies beyond the tokens is anything, and so are
 // chains over it, which the counts of the loops leave out.
-inline void packHead(Rows rows, int64_t tokens, int64_t size, float* to) {
-  packTransposed(rows.first, rows.stride, tokens, size, to, paddedTokens(tokens), tokens);
+inline Rows packHead(Rows rows, const AttentionShape& shape, float* to) {
+  const int64_t padded = paddedTokens(shape.tokens);
+  packTransposed(rows.first, rows.stride, shape.tokens, shape.size, to, padded, shape.tokens);
+  return {to, padded};
 }
 
 // Calls each(first, QueryCount) for the blocks of queries.
@@ -63,163 +65,168 @@ inline void eachHead(const Task& task, Each each) {
   }
 }
 
-// Adds the mask's numbers for a query to its scores.
-inline void addMask(const Head& head, int64_t query, float* row, int64_t count) {
-  const auto [ofSample, ofHead, ofQuery, ofKey] = head.shape.maskStrides;
-  const float* mask =
-      head.shape.mask + head.sample * ofSample + head.head * ofHead + query * ofQuery;
-  if (ofKey == 0) return mapOne(row, row, count, [&](Vector x) { return add(x, spread(*mask)); });
-  mapTwo(row, mask, row, count, [](Vector x, Vector y) { return add(x, y); });
+// Adds the mask's numbers to the scores of the queries from `first` on.
+template <int kRows>
+inline void addMask(const Head& head, int64_t first, int64_t end, Scores<kRows> scores) {
+  const int64_t* strides = head.shape.maskStrides;
+  const float* mask = head.shape.mask + head.sample * strides[0] + head.head * strides[1];
+  const Rows rows{mask + first * strides[2], strides[2]};
+  for (int64_t token = 0; token < end; token += kW) {
+    const int64_t part = lesser(kW, head.shape.tokens - token);
+    const auto ofQuery = [&](int r) {
+      return strides[3] == 0 ? spread(*rows[r]) : loadSome(rows[r] + token, part);
+    };
+    scores.write(token, add(scores.read(token), Group<kRows>::from(ofQuery)));
+  }
 }
 
-// Scores of the queries from `first` on, and -infinity up to the end of the last vector: their
+// Scores of the queries from `first` on, and -infinity up to `end`, the end of a vector: their
 // exponentials are 0, so that no loop over them has a remainder.
 template <int kRows>
-inline void scoreRows(const Head& head, const float* qkv, const float* keys, int64_t first,
-                      float* scores) {
-  const int64_t padded = head.padded();
+inline void scoreRows(const Head& head, Rows queries, Rows keys, int64_t first, int64_t end,
+                      Scores<kRows> scores) {
   const Seen seen = head.seenFrom(first);
-  const int64_t whole = wholeVectors(seen.of(kRows - 1));
-  const Rows queries = head.rows(qkv, 0);
-  dotRows<kRows>({queries[first], queries.stride}, keys, padded, head.shape.size, whole, scores);
-  const Vector factor = spread(head.shape.factor);
-  for (float* at = scores; at < scores + whole; at += kW) {
-    for (int r = 0; r < kRows; r++) store(at + r * padded, mul(load(at + r * padded), factor));
-  }
-  for (int r = 0; r < kRows && head.shape.mask != nullptr; r++) {
-    addMask(head, first + r, scores + r * padded, seen.of(r));
-  }
-  for (int64_t at = seen.count / kW * kW; at < whole; at += kW) {
-    for (int r = 0; r < kRows; r++) {
-      float* to = scores + r * padded + at;
-      const Vector left = spread(static_cast<float>(seen.of(r) - at));
-      store(to, pickGreater(left, load(kLaneNumbers), load(to), spread(-__builtin_inff())));
+  dotRows(queries, keys, head.shape.size, head.shape.factor, scores, end);
+  if (head.shape.mask != nullptr) addMask(head, first, end, scores);
+  for (int64_t token = seen.count / kW * kW; token < end; token += kW) {
+    Vector left = spread(static_cast<float>(seen.count - token));
+    const Vector more = spread(seen.causal ? 1.0f : 0.0f);
+    float* to = scores.at(token);
+    for (int r = 0; r < kRows; r++, to += kScoreLine, left = add(left, more)) {
+      store(to, pickGreater(left, load(kLaneNumbers), load(to), spread(-kInfinity)));
     }
   }
 }
 
-// Softmax of the rows of scores in place, and the logarithm of each sum with the largest score.
+// Softmax of the scores in place. Of each query: what was taken from its scores, and what their
+// exponentials were divided by.
 template <int kRows>
-inline void shareRows(QueryCount<kRows> count, int64_t padded, int64_t whole, float* scores,
-                      float* logSum) {
-  float max[kRows], sums[kRows];
+[[gnu::flatten]] void shareRows(Scores<kRows> scores, int64_t end, float* largest, float* sums) {
+  using Shares = Group<kRows>;
+  // A NaN is passed over here, and makes the sum NaN.
+  auto most = Shares::from([](int) { return spread(-kInfinity); });
+  for (int64_t token = 0; token < end; token += kW) most = atLeast(most, scores.read(token));
+#pragma GCC unroll 8
   for (int r = 0; r < kRows; r++) {
-    max[r] = largest(scores + r * padded, whole);
-    if (max[r] == -__builtin_inff()) max[r] = 0;
+    const float max = fold(most.of[r], [](Vector x, Vector y) { return atLeast(x, y); });
+    largest[r] = max == -kInfinity ? 0 : max;
   }
-  const auto most = spreadRows(max, count);
-  for (int64_t at = 0; at < whole; at += kW) {
-    storeRows(scores + at, padded, expOf(sub(loadRows(scores + at, padded, count), most)));
+  for (int64_t token = 0; token < end; token += kW) {
+    scores.write(token, expOf(sub(scores.read(token), Shares::spreading(largest))));
   }
+  Shares lanes[kLaneVectors] = {};
+  for (int64_t line = 0; line < end; line += kScoreLine) {
+    for (int l = 0; l < kLaneVectors && line + l * kW < end; l++) {
+      lanes[l] = add(lanes[l], scores.read(line + l * kW));
+    }
+  }
+#pragma GCC unroll 8
   for (int r = 0; r < kRows; r++) {
-    const float* row = scores + r * padded;
-    sums[r] = laneSum(whole, [=](int64_t at, int64_t) { return load(row + at); });
-    if (sums[r] == 0) sums[r] = 1;
-    logSum[r] = max[r] + logScalar(sums[r]);
+    Vector own[kLaneVectors];
+    for (int l = 0; l < kLaneVectors; l++) own[l] = lanes[l].of[r];
+    const float sum = sumOfLanes(own);
+    sums[r] = sum == 0 ? 1 : sum;
   }
-  const auto sum = spreadRows(sums, count);
-  for (int64_t at = 0; at < whole; at += kW) {
-    storeRows(scores + at, padded, div(loadRows(scores + at, padded, count), sum));
+  for (int64_t token = 0; token < end; token += kW) {
+    scores.write(token, div(scores.read(token), Shares::spreading(sums)));
   }
 }
 
 void attention(const AttentionTask& task) {
   const AttentionShape& shape = task.shape;
-  float* keys = task.scratch;
-  float* scores = keys + shape.size * paddedTokens(shape.tokens);
+  const int64_t padded = paddedTokens(shape.tokens);
+  float* sums = task.scratch + shape.size * padded;
   Polling polling{task.poll};
   eachHead(task, [&](const Head& head) {
     if (polling.stopped) return;
-    const int64_t padded = head.padded();
+    const int64_t wide = head.wide();
     float* logSum = task.logSum + head.sums();
-    packHead(head.rows(task.qkv, 1), shape.tokens, shape.size, keys);
+    const Rows keys = packHead(head.rows(task.qkv, 1), shape, task.scratch);
     eachQueries(shape.tokens, [&](int64_t first, auto count) {
       constexpr int kRows = decltype(count)::value;
+      const Scores<kRows> scores{sums + padded};
       const Seen seen = head.seenFrom(first);
-      const int64_t most = seen.of(kRows - 1);
-      if (polling.stopsAfter(2 * kRows * most * (shape.size + 1))) return;
-      scoreRows<kRows>(head, task.qkv, keys, first, scores);
-      eachQuad<kRows>([&](int r, auto quad) {
-        prefetchTokens(head, task.qkv, 3, first + r, quad.value);
-        shareRows(quad, padded, wholeVectors(most), scores + r * padded, logSum + first + r);
-      });
+      const int64_t end = wholeVectors(seen.of(kRows - 1));
+      if (polling.stopsAfter(2 * kRows * end * (shape.size + 1))) return;
+      scoreRows(head, head.rows(task.qkv, 0).from(first), keys, first, end, scores);
+      prefetchTokens(head, task.qkv, 3, first, kRows);
+      shareRows(scores, end, logSum + first, sums + first);
       prefetchTokens(head, task.out, 1, first, kRows);
-      weighRows<kRows>({scores, padded}, head.rows(task.qkv, 2), seen, shape.size,
-                       head.narrow(task.out) + first * head.wide(), head.wide());
+      eachColumns(shape.size, [&](auto columns) {
+        float* out = head.narrow(task.out) + first * wide;
+        weighRows(scores, seen, head.rows(task.qkv, 2), columns, out, wide);
+      });
     });
+    mapTwo(logSum, sums, logSum, shape.tokens, [](Vector x, Vector y) { return add(x, logOf(y)); });
   });
 }
 
 // Makes shares of the scores in `shares`, and gradients of the scores of those of the shares in
 // `changes`.
 template <int kRows>
-inline void changeRows(const Head& head, QueryCount<kRows> count, int64_t whole,
-                       const float* logSum, const float* means, float* shares, float* changes) {
-  const int64_t padded = head.padded();
+[[gnu::flatten]] void changeRows(const Head& head, int64_t end, const float* logSum,
+                                 const float* means, Scores<kRows> shares, Scores<kRows> changes) {
   const bool isShared = head.shape.mask != nullptr;
-  float unused[kRows];
-  if (isShared) shareRows(count, padded, whole, shares, unused);
-  const auto logs = spreadRows(logSum, count);
-  const auto mean = spreadRows(means, count);
-  const auto factor = spreadAs(mean, head.shape.factor);
-  for (int64_t at = 0; at < whole; at += kW) {
-    const auto score = loadRows(shares + at, padded, count);
-    const auto share = isShared ? score : expOf(sub(score, logs));
-    const auto change = sub(loadRows(changes + at, padded, count), mean);
-    storeRows(shares + at, padded, share);
-    storeRows(changes + at, padded, mul(mul(share, change), factor));
+  const float factor = head.shape.factor;
+  for (int64_t token = 0; token < end; token += kW) {
+    const auto score = shares.read(token);
+    const auto share = isShared ? score : expOf(sub(score, Group<kRows>::spreading(logSum)));
+    shares.write(token, share);
+    const auto change = sub(changes.read(token), Group<kRows>::spreading(means));
+    changes.write(token, mul(mul(share, change), spreadAs(share, factor)));
+  }
+}
+
+// out[r] = the sum of the products of x[r] and y[r].
+template <int kRows>
+inline void sumProducts(Rows x, Rows y, int64_t size, float* out) {
+  for (int r = 0; r < kRows; r++) {
+    out[r] = laneSum(size, [&](int64_t d, int64_t part) {
+      return mul(loadSome(x[r] + d, part), loadSome(y[r] + d, part));
+    });
   }
 }
 
 void attentionGradient(const AttentionGradientTask& task) {
   const AttentionShape& shape = task.shape;
   const int64_t padded = paddedTokens(shape.tokens);
-  float* keys = task.scratch;
-  float* values = keys + shape.size * padded;
-  float* shares = values + shape.size * padded;
-  float* changes = shares + kQueries * padded;
+  const int64_t packed = shape.size * padded;
   // Side by side: at the stride of qkv, rows evict each other from the first cache.
-  float* byKeys = changes + kQueries * padded;
-  float* byValues = byKeys + shape.size * padded;
+  float* byKeys = task.scratch + 2 * packed;
+  float* byValues = byKeys + packed;
   Polling polling{task.poll};
   eachHead(task, [&](const Head& head) {
     if (polling.stopped) return;
     const int64_t wide = head.wide();
-    fill(byKeys, 0, 2 * shape.size * padded);
+    fill(byKeys, 0, 2 * packed);
     const float* logSum = task.logSum + head.sums();
-    const Rows allQueries = head.rows(task.qkv, 0);
-    packHead(head.rows(task.qkv, 1), shape.tokens, shape.size, keys);
-    packHead(head.rows(task.qkv, 2), shape.tokens, shape.size, values);
+    const Rows keys = packHead(head.rows(task.qkv, 1), shape, task.scratch);
+    const Rows values = packHead(head.rows(task.qkv, 2), shape, task.scratch + packed);
     eachQueries(shape.tokens, [&](int64_t first, auto count) {
       constexpr int kRows = decltype(count)::value;
+      const Scores<kRows> shares{byValues + packed}, changes{shares.first + kRows * padded};
       const Seen seen = head.seenFrom(first);
-      const int64_t most = seen.of(kRows - 1);
-      if (polling.stopsAfter(5 * kRows * most * shape.size)) return;
-      const Rows queries{allQueries[first], allQueries.stride};
+      const int64_t end = wholeVectors(seen.of(kRows - 1));
+      if (polling.stopsAfter(5 * kRows * end * shape.size)) return;
+      const Rows queries = head.rows(task.qkv, 0).from(first);
       const Rows gradients{head.narrow(task.gradient) + first * wide, wide};
       const Rows outputs{head.narrow(task.output) + first * wide, wide};
-      const int64_t whole = wholeVectors(most);
-      scoreRows<kRows>(head, task.qkv, keys, first, shares);
+      float means[kRows], unused[kRows];
+      scoreRows(head, queries, keys, first, end, shares);
+      if (shape.mask != nullptr) shareRows(shares, end, unused, unused);
       prefetchTokens(head, task.gradient, 1, first, kRows);
       prefetchTokens(head, task.output, 1, first, kRows);
-      dotRows<kRows>(gradients, values, padded, shape.size, whole, changes);
-      float means[kRows];
-      for (int r = 0; r < kRows; r++) {
-        means[r] = laneSum(shape.size, [&](int64_t d, int64_t part) {
-          return mul(loadSome(gradients[r] + d, part), loadSome(outputs[r] + d, part));
-        });
-      }
-      eachQuad<kRows>([&](int r, auto quad) {
-        prefetchTokens(head, task.qkv, 3, first + r, quad.value);
-        changeRows(head, quad, whole, logSum + first + r, means + r, shares + r * padded,
-                   changes + r * padded);
-      });
-      float* toQueries = head.part(task.out, 0) + first * 3 * wide;
-      const Rows keyRows = head.rows(task.qkv, 1);
-      weighRows<kRows>({changes, padded}, keyRows, seen, shape.size, toQueries, 3 * wide);
+      dotRows(gradients, values, shape.size, 1, changes, end);
+      sumProducts<kRows>(gradients, outputs, shape.size, means);
+      prefetchTokens(head, task.qkv, 3, first, kRows);
+      changeRows(head, end, logSum + first, means, shares, changes);
       prefetchTokens(head, task.out, 3, first, kRows);
-      extendRows<kRows>({changes, padded}, queries, seen, shape.size, byKeys);
-      extendRows<kRows>({shares, padded}, gradients, seen, shape.size, byValues);
+      eachColumns(shape.size, [&](auto columns) {
+        float* toQueries = head.part(task.out, 0) + first * 3 * wide;
+        weighRows(changes, seen, head.rows(task.qkv, 1), columns, toQueries, 3 * wide);
+        extendRows(changes, seen, queries, columns, byKeys, shape.size);
+        extendRows(shares, seen, gradients, columns, byValues, shape.size);
+      });
     });
     for (int64_t t = 0; t < shape.tokens; t++) {
       copy(byKeys + t * shape.size, head.part(task.out, 1) + t * 3 * wide, shape.size);

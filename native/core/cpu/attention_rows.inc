@@ -6,8 +6,8 @@
 //
 // The products are not inlined: they need every register.
 
-// Queries of a block: whole Quads, whose sums fit in the registers of a tile. What is left of a
-// head goes one by one.
+// Queries of a block, whose sums fit in the registers of a tile. What is left of a head goes one by
+// one.
 constexpr int kQueries = kTileRows * kTileVectors >= 24 ? 8 : 4;
 template <int kCount>
 struct QueryCount {
@@ -23,139 +23,154 @@ struct Seen {
   int64_t of(int64_t row) const { return causal ? count + row : count; }
 };
 
-// The vector at `from` of every query's row, or one number of each in all places.
-inline Quad loadRows(const float* from, int64_t stride, QueryCount<4>) {
-  return loadQuad(from, stride);
-}
-inline Vector loadRows(const float* from, int64_t, QueryCount<1>) { return load(from); }
-inline void storeRows(float* to, int64_t stride, Quad x) { storeQuad(to, stride, x); }
-inline void storeRows(float* to, int64_t, Vector x) { store(to, x); }
-inline Quad spreadRows(const float* x, QueryCount<4>) {
-  return {spread(x[0]), spread(x[1]), spread(x[2]), spread(x[3])};
-}
-inline Vector spreadRows(const float* x, QueryCount<1>) { return spread(x[0]); }
-
-// Calls each(first row, QueryCount) for the Quads of a block, or for its one row.
-template <int kRows, typename Each>
-inline void eachQuad(Each each) {
-#pragma GCC unroll 1
-  for (int r = 0; r < kRows; r += 4) each(r, QueryCount<kRows == 1 ? 1 : 4>{});
-}
-
 // Row r of something that each query of a block has.
 struct Rows {
   const float* first;
   int64_t stride;
 
   const float* operator[](int64_t r) const { return first + r * stride; }
+  Rows from(int64_t r) const { return {(*this)[r], stride}; }
 };
 
-// out[r][token] = the chain of rows[r] · token's row over `size` numbers, for kVectors vectors of
-// tokens. packed[d * padded + token] are the tokens' rows.
+// Tokens whose scores lie side by side. The tokens that only some queries of a block see are of one
+// line.
+constexpr int64_t kScoreLine = kSumLanes;
+static_assert(kScoreLine % kQueries == 0 && kScoreLine % kW == 0 && kScoreLine % kRound == 0);
+
+// A number for each query of a block and each token: a line of each query, then the next line of
+// each. So compilers know how far queries are apart, and that is no stride that the cache minds.
+template <int kRows>
+struct Scores {
+  float* first;
+
+  // Of the first query; that of each other is kScoreLine further.
+  float* at(int64_t token) const {
+    return first + (token & -kScoreLine) * kRows + (token & (kScoreLine - 1));
+  }
+  // A vector of each query.
+  Group<kRows> read(int64_t token) const { return Group<kRows>::read(at(token), kScoreLine); }
+  void write(int64_t token, const Group<kRows>& x) const { x.write(at(token), kScoreLine); }
+};
+
+// out[r][token] = scale times the chain of rows[r] · token's row over `size` numbers, for kVectors
+// vectors of tokens from `token` on. The tokens' rows are the columns of `packed`.
 template <int kRows, int kVectors>
-[[gnu::noinline]] void dotBlock(Rows rows, const float* packed, int64_t padded, int64_t size,
-                                float* out) {
+[[gnu::noinline]] void dotBlock(Rows rows, Rows packed, int64_t size, float scale,
+                                Scores<kRows> out, int64_t token) {
   TileSums<kRows, kVectors> sums;
   sums.read(kZeros, 0);
-#pragma GCC unroll 4
-  for (int64_t d = 0; d < size; d++) {
-    sums.template extend<1>(rows.first, rows.stride, 1, packed, padded);
+  packed.first += token;
+#pragma GCC unroll 1
+  for (int64_t left = size / kRound; left > 0; left--) {
+    sums.template extend<kRound>(rows.first, rows.stride, 1, packed.first, packed.stride);
   }
-  sums.write(out, padded);
+#pragma GCC unroll 1
+  for (int64_t left = size % kRound; left > 0; left--) {
+    sums.template extend<1>(rows.first, rows.stride, 1, packed.first, packed.stride);
+  }
+#pragma GCC unroll 8
+  for (int v = 0; v < kVectors; v++) {
+    const auto ofQuery = [&](int r) { return mul(sums.of[r * kVectors + v], spread(scale)); };
+    out.write(token + v * kW, Group<kRows>::from(ofQuery));
+  }
 }
 
-// dotBlock for whole vectors of at least `count` tokens.
+// dotBlock for the tokens up to `end`, the end of a vector.
 template <int kRows>
-inline void dotRows(Rows rows, const float* packed, int64_t padded, int64_t size, int64_t count,
-                    float* out) {
-  constexpr int kVectors = kRows == 1 ? 8 : 2;
-  const int64_t whole = wholeVectors(count);
-  int64_t at = 0;
-  for (; at + kVectors * kW <= whole; at += kVectors * kW) {
-    dotBlock<kRows, kVectors>(rows, packed + at, padded, size, out + at);
+inline void dotRows(Rows rows, Rows packed, int64_t size, float scale, Scores<kRows> out,
+                    int64_t end) {
+  constexpr int kVectors = kRows == 1 ? kMaxVectors : 2;
+  int64_t token = 0;
+  for (; token + kVectors * kW <= end; token += kVectors * kW) {
+    dotBlock<kRows, kVectors>(rows, packed, size, scale, out, token);
   }
-  for (; at < whole; at += kW) dotBlock<kRows, 1>(rows, packed + at, padded, size, out + at);
+  for (; token < end; token += kW) dotBlock<kRows, 1>(rows, packed, size, scale, out, token);
 }
 
-// Calls each(d, vectors, part) for the numbers of a row, in pairs of vectors and then single ones:
-// `vectors` is a type with the constant kCount, `part` the numbers of its last vector.
-struct OneVector {
-  static constexpr int kCount = 1;
+// Of the numbers of a row: kVectors whole vectors, or one that has `part` numbers.
+template <int kVectors>
+struct Columns {
+  int64_t first, part;
+
+  [[gnu::always_inline]] Group<kVectors> read(const float* row) const {
+    if constexpr (kVectors > 1) return Group<kVectors>::read(row);
+    else return {loadSome(row, part)};
+  }
+
+  [[gnu::always_inline]] void write(float* row, const Group<kVectors>& x) const {
+    if (kVectors > 1 || part == kW) x.write(row);
+    else storePart(row, x.of[0], part);
+  }
 };
-struct TwoVectors {
-  static constexpr int kCount = 2;
-};
+
+// Calls each(Columns) for the numbers of a row, in pairs of vectors and then single ones.
 template <typename Each>
-inline void eachVectors(int64_t size, Each each) {
+inline void eachColumns(int64_t size, Each each) {
   int64_t d = 0;
-  for (; d + 2 * kW <= size; d += 2 * kW) each(d, TwoVectors{}, kW);
-  for (; d < size; d += kW) each(d, OneVector{}, lesser(kW, size - d));
+  for (; d + 2 * kW <= size; d += 2 * kW) each(Columns<2>{d, kW});
+  for (; d < size; d += kW) each(Columns<1>{d, lesser(kW, size - d)});
 }
 
-template <int kVectors>
-inline void loadVectors(const float* from, int64_t part, Vector (&to)[kVectors]) {
-  for (int v = 0; v + 1 < kVectors; v++) to[v] = load(from + v * kW);
-  to[kVectors - 1] = loadSome(from + (kVectors - 1) * kW, kVectors > 1 ? kW : part);
-}
-
-template <int kVectors>
-inline void storeVectors(float* to, int64_t part, const Vector (&from)[kVectors]) {
-  for (int v = 0; v + 1 < kVectors; v++) store(to + v * kW, from[v]);
-  if (kVectors > 1 || part == kW) store(to + (kVectors - 1) * kW, from[kVectors - 1]);
-  else storePart(to + (kVectors - 1) * kW, from[kVectors - 1], part);
+// Calls each(the first query's score of a token, the first query that sees it), token by token.
+template <int kRows, typename Each>
+[[gnu::always_inline]] inline void eachSeen(Scores<kRows> scores, Seen seen, Each each) {
+  const int64_t rounds = seen.count / kRound * kRound;
+#pragma GCC unroll 1
+  for (int64_t token = 0; token < rounds; token += kRound) {
+    const float* at = scores.at(token);
+#pragma GCC unroll 8
+    for (int i = 0; i < kRound; i++) each(at + i, 0);
+  }
+#pragma GCC unroll 1
+  for (int64_t token = rounds; token < seen.count; token++) each(scores.at(token), 0);
+  if (!seen.causal) return;
+  const float* last = scores.at(seen.count - 1);
+#pragma GCC unroll 8
+  for (int r = 1; r < kRows; r++) each(last + r, r);
 }
 
 // out[r][d] = the chain of factors[r][token] · tokens[token][d] over the tokens that r sees.
-template <int kRows>
-[[gnu::noinline]] void weighRows(Rows factors, Rows tokens, Seen seen, int64_t size, float* out,
-                                 int64_t outStride) {
-  eachVectors(size, [&](int64_t d, auto vectors, int64_t part) {
-    constexpr int kVectors = decltype(vectors)::kCount;
-    Vector sums[kRows][kVectors];
-    for (auto& row : sums) {
-      for (Vector& sum : row) sum = spread(0.0f);
+template <int kRows, int kVectors>
+[[gnu::noinline, gnu::flatten]] void weighRows(Scores<kRows> factors, Seen seen, Rows tokens,
+                                               Columns<kVectors> columns, float* out,
+                                               int64_t outStride) {
+  TileSums<kRows, kVectors> sums;
+  sums.read(kZeros, 0);
+  const float* token = tokens.first + columns.first;
+  eachSeen(factors, seen, [&](const float* factor, int from) {
+    const auto x = columns.read(token);
+#pragma GCC unroll 64
+    for (int i = 0; i < kRows * kVectors; i++) {
+      const int r = i / kVectors;
+      if (r < from) continue;
+      sums.of[i] = fma(spread(factor[r * kScoreLine]), x.of[i % kVectors], sums.of[i]);
     }
-    const auto step = [&](int64_t token, int from) __attribute__((always_inline)) {
-      Vector x[kVectors];
-      loadVectors(tokens[token] + d, part, x);
-      for (int r = from; r < kRows; r++) {
-        const Vector factor = spread(factors[r][token]);
-        for (int v = 0; v < kVectors; v++) sums[r][v] = fma(factor, x[v], sums[r][v]);
-      }
-    };
-#pragma GCC unroll 2
-    for (int64_t token = 0; token < seen.count; token++) step(token, 0);
-#pragma GCC unroll 8
-    for (int r = 1; r < kRows; r++) {
-      if (seen.causal) step(seen.count - 1 + r, r);
-    }
-    for (int r = 0; r < kRows; r++) storeVectors(out + r * outStride + d, part, sums[r]);
+    token += tokens.stride;
   });
+  out += columns.first;
+#pragma GCC unroll 8
+  for (int r = 0; r < kRows; r++, out += outStride) {
+    columns.write(out, Group<kVectors>::from([&](int v) { return sums.of[r * kVectors + v]; }));
+  }
 }
 
 // tokens[token][d] += factors[r][token] · rows[r][d], a step of each chain for every query r in
 // ascending order, for the tokens that r sees.
-template <int kRows>
-[[gnu::noinline]] void extendRows(Rows factors, Rows rows, Seen seen, int64_t size, float* tokens) {
-  eachVectors(size, [&](int64_t d, auto vectors, int64_t part) {
-    constexpr int kVectors = decltype(vectors)::kCount;
-    Vector x[kRows][kVectors];
-    for (int r = 0; r < kRows; r++) loadVectors(rows[r] + d, part, x[r]);
-    const auto step = [&](int64_t token, int from) __attribute__((always_inline)) {
-      float* to = tokens + token * size + d;
-      Vector sums[kVectors];
-      loadVectors(to, part, sums);
-      for (int r = from; r < kRows; r++) {
-        const Vector factor = spread(factors[r][token]);
-        for (int v = 0; v < kVectors; v++) sums[v] = fma(factor, x[r][v], sums[v]);
-      }
-      storeVectors(to, part, sums);
-    };
-#pragma GCC unroll 2
-    for (int64_t token = 0; token < seen.count; token++) step(token, 0);
+template <int kRows, int kVectors>
+[[gnu::noinline, gnu::flatten]] void extendRows(Scores<kRows> factors, Seen seen, Rows rows,
+                                                Columns<kVectors> columns, float* tokens,
+                                                int64_t stride) {
+  Group<kVectors> x[kRows];
 #pragma GCC unroll 8
-    for (int r = 1; r < kRows; r++) {
-      if (seen.causal) step(seen.count - 1 + r, r);
+  for (int r = 0; r < kRows; r++) x[r] = columns.read(rows[r] + columns.first);
+  float* token = tokens + columns.first;
+  eachSeen(factors, seen, [&](const float* factor, int from) {
+    auto sums = columns.read(token);
+#pragma GCC unroll 8
+    for (int r = 0; r < kRows; r++) {
+      if (r >= from) sums = fma(spreadAs(sums, factor[r * kScoreLine]), x[r], sums);
     }
+    columns.write(token, sums);
+    token += stride;
   });
 }

@@ -11,41 +11,39 @@ constexpr float kExpMin = -104;
 // The reciprocals of 7! down to 2!: Taylor's polynomial.
 constexpr double kFactorials[] = {5040, 720, 120, 24, 6, 2};
 
-// e^x = p 2^n: n = floor(x log2 e + 1/2), p the polynomial in r = x - n ln 2. V is a Vector or a
-// Quad, here and below.
+// e^x = p 2^n with n = floor(x log2 e + 1/2). V is a Vector or a Group, here and below.
 template <typename V>
-struct ExpParts {
-  V p, n;
-};
+inline V doublings(V x) {
+  return roundDown(add(mul(x, spreadAs(x, kLog2E)), spreadAs(x, 0.5f)));
+}
 
+// p: the polynomial in r = x - n ln 2.
 template <typename V>
-inline ExpParts<V> expParts(V x) {
-  const V n = roundDown(add(mul(x, spreadAs(x, kLog2E)), spreadAs(x, 0.5f)));
+inline V expRest(V x, V n) {
   const V high = sub(x, mul(n, spreadAs(x, kLn2High)));
   const V r = sub(high, mul(n, spreadAs(x, kLn2Low)));
   V p = spreadAs(x, static_cast<float>(1 / kFactorials[0]));
+#pragma GCC unroll 8
   for (int i = 1; i < 6; i++) {
     p = add(mul(p, r), spreadAs(x, static_cast<float>(1 / kFactorials[i])));
   }
-  return {add(add(mul(mul(r, r), p), r), spreadAs(x, 1.0f)), n};
+  return add(add(mul(mul(r, r), p), r), spreadAs(x, 1.0f));
 }
 
 // Of numbers from -80 to 80, and NaN.
 template <typename V>
 inline V expBounded(V x) {
-  const ExpParts<V> parts = expParts(x);
-  return mul(parts.p, powerOfTwo(parts.n));
+  const V n = doublings(x);
+  return mul(expRest(x, n), powerOfTwo(n));
 }
 
-// 2^n in two factors, so that subnormal results are rounded once. At the limits the result is 0
-// and infinity already. Below the lower one, where every masked score is, a factor is 0: a product
-// that underflows takes Intel's processors some hundred cycles.
+// At the limits the result is 0 and infinity already. Below the lower one, where every masked score
+// is, p is made 0: a product that underflows takes Intel's processors some hundred cycles.
 template <typename V>
 inline V expOf(V x) {
-  const auto [p, n] = expParts(atLeast(atMost(x, spreadAs(x, kExpMax)), spreadAs(x, kExpMin)));
-  const V half = roundDown(mul(n, spreadAs(x, 0.5f)));
-  const V kept = pickGreater(spreadAs(x, kExpMin), x, spreadAs(x, 0.0f), p);
-  return mul(mul(kept, powerOfTwo(half)), powerOfTwo(sub(n, half)));
+  const V held = atLeast(atMost(x, spreadAs(x, kExpMax)), spreadAs(x, kExpMin));
+  const V n = doublings(held);
+  return scaled(pickGreater(spreadAs(x, kExpMin), x, spreadAs(x, 0.0f), expRest(held, n)), n);
 }
 
 // By Horner's rule.
@@ -115,10 +113,13 @@ inline Vector logOf(Vector x) {
   return allUsual(x) ? logOfParts(mantissaOf(x), exponentOf(x)) : logOfAny(x);
 }
 
-inline Quad logOf(Quad x) {
-  const bool usual = allUsual(x.a) && allUsual(x.b) && allUsual(x.c) && allUsual(x.d);
-  if (!usual) return mapQuad(x, logOfAny);
-  return logOfParts(mapQuad(x, mantissaOf), mapQuad(x, exponentOf));
+template <int kCount>
+inline Group<kCount> logOf(const Group<kCount>& x) {
+  bool usual = true;
+#pragma GCC unroll 16
+  for (int i = 0; i < kCount; i++) usual = usual && allUsual(x.of[i]);
+  if (!usual) return across(logOfAny, x);
+  return logOfParts(across(mantissaOf, x), across(exponentOf, x));
 }
 
 inline float logScalar(float x) {
@@ -169,17 +170,17 @@ inline V erfOf(V x) {
 }
 
 void tanhArray(const float* a, float* out, int64_t count) {
-  mapQuadwise(a, out, count, [](auto x) { return tanhOf(x); });
+  mapGroups(a, out, count, [](auto x) { return tanhOf(x); });
 }
 
 void erfArray(const float* a, float* out, int64_t count) {
-  mapQuadwise(a, out, count, [](auto x) { return erfOf(x); });
+  mapGroups(a, out, count, [](auto x) { return erfOf(x); });
 }
 
 void expArray(const float* a, float* out, int64_t count) {
-  mapQuadwise(a, out, count, [](auto x) { return expOf(x); });
+  mapGroups(a, out, count, [](auto x) { return expOf(x); });
 }
 
 void logArray(const float* a, float* out, int64_t count) {
-  mapQuadwise(a, out, count, [](auto x) { return logOf(x); });
+  mapGroups(a, out, count, [](auto x) { return logOf(x); });
 }

@@ -77,13 +77,13 @@ void logarithmBits() {
 }
 
 // log takes a shorter way where all neighbours are positive and normal: one that is not is seen in
-// every place of four vectors, of one, and of a part of one.
+// every place of a group of vectors, of one, and of a part of one.
 void logarithmNeighbours() {
   const float infinity = std::numeric_limits<float>::infinity();
   const float nan = std::nanf("");
   const float cases[][2] = {{0, -infinity}, {-0.0f, -infinity},   {-1, nan}, {-1e-42f, nan},
                             {nan, nan},     {infinity, infinity}, {0x1p-149f, -103.278931f}};
-  constexpr size_t kCount = 64 + 16 + 3;
+  constexpr size_t kCount = 128 + 16 + 3;
   forEachLevel([&](const Level& level) {
     for (const auto& [x, y] : cases) {
       for (size_t place = 0; place < kCount; place++) {
@@ -184,12 +184,13 @@ void specials() {
 // erf leaves out a branch that none of some neighbours takes: a NaN must not hide one that does.
 void neighbours() {
   forEachLevel([](const Level& level) {
-    for (size_t places = 0; places < 64 * 64; places++) {
-      std::vector<float> a(64, 0.5f), found(64), expected(64);
-      a[places / 64] = std::nanf("");
-      a[places % 64] = -2;
-      level.kernels->erf(a.data(), found.data(), 64);
-      for (size_t i = 0; i < 64; i++) kScalarKernels.erf(&a[i], &expected[i], 1);
+    constexpr size_t kCount = 128;  // the widest group
+    for (size_t places = 0; places < kCount * kCount; places++) {
+      std::vector<float> a(kCount, 0.5f), found(kCount), expected(kCount);
+      a[places / kCount] = std::nanf("");
+      a[places % kCount] = -2;
+      level.kernels->erf(a.data(), found.data(), kCount);
+      for (size_t i = 0; i < kCount; i++) kScalarKernels.erf(&a[i], &expected[i], 1);
       CHECK(differing(found, expected) == 0);
     }
   });

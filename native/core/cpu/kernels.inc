@@ -2,10 +2,11 @@
 // spread, add, sub, mul, div, fma, squareRoot, magnitude, roundDown, pickGreater(x, y, a, b) =
 // x > y ? a : b, allGreater(x, y), atLeast(x, min) and atMost(x, max), which are x beside a NaN,
 // larger(x, y) and smaller(x, y), which are NaN where either is and of equal numbers y,
-// powerOfTwo(n) for integers -126 <= n <= 127, fold(x, each), which takes each(lower half, upper
-// half) until one number is left, transposeBlock, storeStreaming of an aligned vector, which other
-// threads see after endStreaming. Each level_*.cc includes this file inside its own anonymous
-// namespace (KERNELS-H2); it includes nothing from a standard library.
+// powerOfTwo(n) for integers -126 <= n <= 127, scaled(x, n) = x 2^n rounded once, for x near 1 and
+// integers -150 <= n <= 128, fold(x, each), which takes each(lower half, upper half) until one
+// number is left, transposeBlock, transposeVectors of kWidth rows, prefetchBefore, storeStreaming
+// of an aligned vector, which other threads see after endStreaming. Each level_*.cc includes this
+// file inside its own anonymous namespace (KERNELS-H2); it includes no standard library.
 
 constexpr bool kPairs = false;
 
@@ -31,7 +32,7 @@ constexpr bool kPairs = false;
 
 #include "shard_matmul.inc"
 
-#include "quad.inc"
+#include "groups.inc"
 
 #include "elementary.inc"
 

@@ -14,6 +14,7 @@ constexpr int kTileRows = 6;
 constexpr int kTileVectors = 2;
 constexpr int kThinRows = 3;
 constexpr int kThinVectors[] = {0, 8, 6, 4};
+constexpr int kGroupVectors = 4;
 constexpr int kTransposeBlock = 8;
 
 inline Vector load(const float* from) { return _mm256_loadu_ps(from); }
@@ -58,11 +59,18 @@ inline float fold(Vector x, Each each) {
 inline void storeStreaming(float* to, Vector x) { _mm256_stream_ps(to, x); }
 inline void endStreaming() { _mm_sfence(); }
 
+// Tiles take less of b in a cycle than those of AVX-512, and were no faster for it.
+inline void prefetchBefore(Vector&, const float*) {}
+
 #include "fma.inc"
 
 #include "store.inc"
 
 #include "transpose8.inc"
+
+constexpr auto transposeVectors = transposeBlock;
+
+#include "scaling.inc"
 
 #include "kernels.inc"
 

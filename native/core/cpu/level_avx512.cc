@@ -14,6 +14,7 @@ constexpr int kTileRows = 8;
 constexpr int kTileVectors = 3;
 constexpr int kThinRows = 3;
 constexpr int kThinVectors[] = {0, 8, 8, 8};
+constexpr int kGroupVectors = 8;
 constexpr int kTransposeBlock = 8;
 
 inline Vector load(const float* from) { return _mm512_loadu_ps(from); }
@@ -54,6 +55,8 @@ inline Vector powerOfTwo(Vector n) {
   return _mm512_castsi512_ps(_mm512_slli_epi32(bits, 23));
 }
 
+inline Vector scaled(Vector x, Vector n) { return _mm512_scalef_ps(x, n); }
+
 template <typename Each>
 inline float fold(Vector x, Each each) {
   x = each(x, _mm512_shuffle_f32x4(x, x, 0x4e));
@@ -65,11 +68,19 @@ inline float fold(Vector x, Each each) {
 inline void storeStreaming(float* to, Vector x) { _mm512_stream_ps(to, x); }
 inline void endStreaming() { _mm_sfence(); }
 
+// Asks for a line just before the next step of a sum: gcc gathers prefetches that depend on nothing
+// at the top of a loop, where they hold up its loads.
+inline void prefetchBefore(Vector& sum, const float* line) {
+  asm("prefetcht0 %1" : "+v"(sum) : "m"(*line));
+}
+
 #include "fma.inc"
 
 #include "store.inc"
 
 #include "transpose8.inc"
+
+#include "transpose16.inc"
 
 #include "kernels.inc"
 

@@ -32,6 +32,10 @@ inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) {
 
 #include "transpose8.inc"
 
+#include "transpose16.inc"
+
+#include "no_hints.inc"
+
 #include "vectors.inc"
 
 #include "poll.inc"

@@ -14,6 +14,7 @@ constexpr int kTileRows = 6;
 constexpr int kTileVectors = 4;
 constexpr int kThinRows = 2;
 constexpr int kThinVectors[] = {0, 8, 8};
+constexpr int kGroupVectors = 4;
 constexpr int kTransposeBlock = 4;
 
 inline Vector load(const float* from) { return vld1q_f32(from); }
@@ -65,7 +66,11 @@ inline void transposeBlock(const float* from, int64_t stride, float* to, int64_t
   store(to + 3 * toStride, vcombine_f32(vget_high_f32(low.val[1]), vget_high_f32(high.val[1])));
 }
 
-#include "cached_stores.inc"
+constexpr auto transposeVectors = transposeBlock;
+
+#include "no_hints.inc"
+
+#include "scaling.inc"
 
 #include "kernels.inc"
 

@@ -15,6 +15,7 @@ constexpr int kTileRows = 4;
 constexpr int kTileVectors = 4;
 constexpr int kThinRows = 1;
 constexpr int kThinVectors[] = {0, 8};
+constexpr int kGroupVectors = 4;
 constexpr int kTransposeBlock = 1;
 
 inline Vector load(const float* from) { return *from; }
@@ -53,7 +54,11 @@ inline float fold(Vector x, Each) {
 
 inline void transposeBlock(const float* from, int64_t, float* to, int64_t) { *to = *from; }
 
-#include "cached_stores.inc"
+constexpr auto transposeVectors = transposeBlock;
+
+#include "no_hints.inc"
+
+#include "scaling.inc"
 
 #include "kernels.inc"
 

@@ -6,6 +6,20 @@ inline void prefetchRow(const float* row, int64_t count) {
   for (int64_t line = 0; line < count; line += kLineFloats) __builtin_prefetch(row + line);
 }
 
+// packTransposed of whole vectors of rows and whole blocks of k.
+inline void packWholeTransposed(const float* from, int64_t stride, int64_t rows, int64_t depth,
+                                float* to, int64_t step) {
+  for (int64_t i = 0; i < rows; i += kW, from += kW * stride) {
+    for (int64_t k = 0; k < depth; k += kTransposeBlock) {
+      // The rows below are packed next; each is a new stream.
+      for (int64_t r = kW; k % kLineFloats == 0 && r < 2 * kW; r++) {
+        __builtin_prefetch(from + r * stride + k);
+      }
+      transposeVectors(from + k, stride, to + k * step + i, step);
+    }
+  }
+}
+
 // to[k * step + i] = from[i * stride + k] for i < rows, k < depth; `readable` rows may be read.
 // Rows are taken in blocks from the last to the first: a block may write past its rows, onto places
 // that later blocks or later k overwrite, and at most kTransposeBlock floats past the end.
@@ -13,6 +27,10 @@ inline void packTransposed(const float* from, int64_t stride, int64_t rows, int6
                            float* to, int64_t step, int64_t readable) {
   constexpr int64_t kBlock = kTransposeBlock;
   int64_t k = 0;
+  if (kW > kBlock && rows % kW == 0) {
+    k = depth / kBlock * kBlock;
+    packWholeTransposed(from, stride, rows, k, to, step);
+  }
   for (; k + kBlock <= depth; k += kBlock) {
     for (int64_t i = (rows - 1) / kBlock * kBlock; i >= 0; i -= kBlock) {
       // The rows below are packed next; each is a new stream.

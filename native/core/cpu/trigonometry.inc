@@ -49,9 +49,9 @@ inline V sinOf(V x) {
 }
 
 void sinArray(const float* a, float* out, int64_t count) {
-  mapQuadwise(a, out, count, [](auto x) { return sinOf(x); });
+  mapGroups(a, out, count, [](auto x) { return sinOf(x); });
 }
 
 void cosArray(const float* a, float* out, int64_t count) {
-  mapQuadwise(a, out, count, [](auto x) { return turned(x, 1); });
+  mapGroups(a, out, count, [](auto x) { return turned(x, 1); });
 }

@@ -14,6 +14,7 @@ constexpr int kTileRows = 8;
 constexpr int kTileVectors = 3;
 constexpr int kThinRows = 3;
 constexpr int kThinVectors[] = {0, 8, 8, 8};
+constexpr int kGroupVectors = 8;
 constexpr int kTransposeBlock = 8;
 
 inline Vector load(const float* from) {
@@ -81,7 +82,15 @@ inline float fold(Vector x, Each each) {
   return x[0];
 }
 
-#include "cpu/cached_stores.inc"
+inline void transposeVectors(const float* from, int64_t stride, float* to, int64_t toStride) {
+  for (int i = 0; i < kWidth; i += kTransposeBlock) {
+    transposeBlock(from + i * stride, stride, to + i, toStride);
+  }
+}
+
+#include "cpu/no_hints.inc"
+
+#include "cpu/scaling.inc"
 
 #include "cpu/kernels.inc"
 

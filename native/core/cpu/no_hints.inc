@@ -1,0 +1,5 @@
+// For levels that have no such hints to their caches, or on which those were not measured.
+
+inline void storeStreaming(float* to, Vector x) { store(to, x); }
+inline void endStreaming() {}
+inline void prefetchBefore(Vector&, const float*) {}

@@ -1,7 +1,19 @@
-add_library(testing STATIC core/testing/level_wide.cc)
-target_link_libraries(testing PUBLIC core)
-# Vectors wider than the target's; many small loops, which -O3 compiles for a minute.
-target_compile_options(testing PRIVATE -O1 -Wno-psabi)
+# The level that stands in for AVX-512 is the slowest to build and to run. Sanitizers do without it
+# where they have the real one.
+if(GANGLION_SANITIZE AND avx512 IN_LIST levels AND NOT CMAKE_CROSSCOMPILING)
+  include(CheckCXXSourceRuns)
+  check_cxx_source_runs("int main() { return !__builtin_cpu_supports(\"avx512f\"); }" RUNS_AVX512)
+endif()
+if(RUNS_AVX512)
+  add_library(testing INTERFACE)
+  target_link_libraries(testing INTERFACE core)
+else()
+  add_library(testing STATIC core/testing/level_wide.cc)
+  target_link_libraries(testing PUBLIC core)
+  target_compile_definitions(testing PUBLIC GANGLION_WIDE_LEVEL)
+  # Vectors wider than the target's; many small loops, which -O3 compiles for minutes.
+  target_compile_options(testing PRIVATE -O1 -Wno-psabi)
+endif()
 
 foreach(name cpu/matmul cpu/bf16_matmul cpu/casts cpu/convolutions cpu/shard_matmul cpu/elementary cpu/rows cpu/optimizers cpu/attention
     cpu/map cpu/map_rows cpu/softmax cpu/program cpu/program_refusals cpu/program_fuzz

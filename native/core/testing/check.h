@@ -83,7 +83,9 @@ template <typename Each>
 void forEachLevel(Each each) {
   const cpu::Levels& available = cpu::availableLevels();
   for (int i = 0; i < available.count; i++) each(available.levels[i]);
+#ifdef GANGLION_WIDE_LEVEL
   each(cpu::Level{"wide", &cpu::kWideKernels});
+#endif
 }
 
 // FNV-1a over the bits: results that must be the same on every machine.

@@ -55,19 +55,27 @@ bool hasEpilogue(const DecodedProgram& program, size_t index, int64_t pieces) {
 Epilogue::Epilogue(Engine& engine, const Op& product, const Op& map, int lane)
     : engine_(engine),
       product_(operand(engine.program, product, kOut)),
+      map_(map),
       lane_(lane),
       betweenPolls_(kPollWork / mapEffort(engine.program, map)),
       task_(mapTask(engine.program, map, engine.workspace.beside(lane))) {}
 
 Finished Epilogue::finished() {
-  const auto call = [](void* self, const float* first, int64_t rows) {
-    static_cast<Epilogue*>(self)->run(first, rows);
+  const auto call = [](void* self, const float* first, int64_t rows, bool fetched) {
+    static_cast<Epilogue*>(self)->run(first, rows, fetched);
   };
-  return {call, this};
+  int count = 0;
+  for (int i = 0; i < map_.inputs + map_.outs; i++) {
+    const Value& value = operand(engine_.program, map_, i);
+    const bool isLaidOutAlike = value.elements == product_.elements && value.strides == nullptr;
+    if (isLaidOutAlike && value.data != product_.data) arrays_[count++] = value.f32();
+  }
+  return {call, this, arrays_, count};
 }
 
 // The rows of the map need not be those of the product.
-void Epilogue::run(const float* first, int64_t productRows) {
+void Epilogue::run(const float* first, int64_t productRows, bool fetched) {
+  task_.fetched = fetched;
   int64_t from = first - product_.f32();
   const int64_t to = from + productRows * product_.columns();
   const int64_t length = task_.length;

@@ -21,13 +21,15 @@ class Epilogue {
   Finished finished();
 
  private:
-  void run(const float* first, int64_t productRows);
+  void run(const float* first, int64_t productRows, bool fetched);
 
   Engine& engine_;
   const Value& product_;
+  const Op& map_;
   const int lane_;
   const int64_t betweenPolls_;  // elements
   MapTask task_;
+  const float* arrays_[kMaxMapValues];
 };
 
 }  // namespace ganglion::cpu

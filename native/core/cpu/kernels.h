@@ -26,17 +26,22 @@ struct Band {
 };
 
 // Where several lanes are given one product: each asks for the rows that it makes next, until it
-// gets none (row_shares.h). Then k and n are within the limits below, and b is packed in one block.
+// gets none (row_shares.h), in a pass for each block of columns. Then k and n are within the limits
+// below, so that k is one block, and so is n where the task is told of finished rows.
 struct Bands {
-  Band (*take)(const void* taker, int64_t tile, int64_t most) = nullptr;
+  Band (*take)(const void* taker, int64_t pass, int64_t tile, int64_t most) = nullptr;
   const void* taker = nullptr;
   int64_t lanes = 1;
 };
 
 // Called once for each band of a product's rows, as soon as its numbers are final.
 struct Finished {
-  void (*call)(void* context, const float* first, int64_t rows) = nullptr;
+  void (*call)(void* context, const float* first, int64_t rows, bool fetched) = nullptr;
   void* context = nullptr;
+  // Arrays that are laid out as the output, of which the call reads or writes the same rows.
+  // `fetched`: these have been asked for.
+  const float* const* arrays = nullptr;
+  int arrayCount = 0;
 };
 
 // Of products in a row with one b, n and k, none of more rows than the one before, between which
@@ -233,6 +238,7 @@ struct MapTask {
   int64_t firstRow, lastRow, from, to;
   int32_t passes;
   uint32_t rowOuts;
+  bool fetched;  // inputs and outs are in the second cache already
   float* scratch;
 };
 

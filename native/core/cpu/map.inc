@@ -88,7 +88,7 @@ struct MapRun {
   const MapTask& task;
   bool shares;  // a strip has as many rows as fit, all whole
   int64_t strip;
-  Place places[kMaxMapValues + kMaxRegisters] = {};
+  Place places[kMaxMapValues + kMaxRegisters];
   float* copies[kMaxMapValues];   // strips of the inputs that are not read in place, or null
   float* rowOuts[kMaxMapValues];  // strips of the outs of one number for each row, or null
   // What shared strips hold in `copies`: a row that all rows read is copied once.
@@ -202,7 +202,8 @@ struct MapRun {
   // step asks for its share of the next strip.
   void runSteps(int64_t count) {
     constexpr int64_t kFetch = 4 * kLineFloats;
-    const int64_t share = partsOf(streamCount * partsOf(count, kFetch), task.stepCount);
+    const int64_t share =
+        task.fetched ? 0 : partsOf(streamCount * partsOf(count, kFetch), task.stepCount);
     int stream = 0;
     int64_t at = count;
     for (int s = 0; s < task.stepCount; s++) {

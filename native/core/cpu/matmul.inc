@@ -2,9 +2,11 @@
 
 // Below so many columns a is read too few times to repay packing it.
 constexpr int64_t kPackColumnsMin = 128;
-// The same for rows and b, and where the rows of b that a tile reads evict each other.
+// The same for rows and b, and where b does not stay in the first cache: it has more floats, or its
+// rows evict each other.
 constexpr int64_t kPackRowsMin = 400;
 constexpr int64_t kPackRowsMinEvicted = 2 * kTileRows + 1;
+constexpr int64_t kStayingFloats = 6144;
 // Floats of a block of a that stay in the first cache besides a panel of b, and of a block of b
 // that stays in the second: then a is read in place, a few rows at a time. Of a larger block, tiles
 // ask for each panel ahead.
@@ -86,9 +88,10 @@ void addRows(const float* a, const float* b, int64_t stride, int64_t columns, fl
   }
 }
 
-inline void finish(const MatmulTask& task, int64_t row, int64_t rows) {
-  const auto [call, context] = task.finished;
-  if (call != nullptr) call(context, task.out + row * task.strideOut, rows);
+inline void finish(const MatmulTask& task, int64_t row, int64_t rows, bool fetched = false) {
+  const Finished& finished = task.finished;
+  if (finished.call == nullptr) return;
+  finished.call(finished.context, task.out + row * task.strideOut, rows, fetched);
 }
 
 void rowProduct(const MatmulTask& task) {
@@ -129,10 +132,11 @@ constexpr int64_t kStreamDepth = 320;
 constexpr int64_t kStreamFloatsMin = 1 << 16;
 
 inline bool streams(const MatmulTask& task) {
-  return task.m >= kPackRowsMinEvicted && task.m <= kStreamRowsMax && !task.transposeA &&
+  const bool evicted =
+      task.m >= kPackRowsMinEvicted && evictsItself(lesser(kBlockDepth, task.k), task.strideB);
+  return (task.transposeB || evicted) && task.m <= kStreamRowsMax && !task.transposeA &&
          task.n * task.k >= kStreamFloatsMin && task.reuse == Reuse::none &&
-         task.bands.take == nullptr &&
-         (task.transposeB || evictsItself(lesser(kBlockDepth, task.k), task.strideB));
+         task.bands.take == nullptr;
 }
 
 // packBlockB of one panel that tiles have looked ahead to.
@@ -169,6 +173,59 @@ void streamProduct(const MatmulTask& task) {
   finish(task, 0, task.m);
 }
 
+// Columns of a block. Where k is one block, b is cut evenly until its blocks stay in the second
+// cache: to read a once for each costs less than to pack it and stream b from the third. But rows
+// that something waits for are finished in one pass, and a b that several tasks use is one block.
+inline int64_t blockColumns(const MatmulTask& task) {
+  const bool isCut = task.k <= kBlockDepth && task.n * task.k > kNearFloats && !task.transposeA &&
+                     task.m > kStreamRowsMax && task.finished.call == nullptr &&
+                     task.reuse == Reuse::none;
+  if (!isCut) return kBlockColumns;
+  const int64_t most = lesser(kBlockColumns, kNearFloats / task.k) / kTileColumns;
+  const int64_t panels = partsOf(task.n, kTileColumns);
+  return partsOf(panels, partsOf(panels, most)) * kTileColumns;
+}
+
+// Whether the band has all of k, and its rows of the output are one run.
+inline bool isWhole(const MatmulTask& task, const Block& band) {
+  return band.depth == task.k && band.columns == task.strideOut;
+}
+
+// What tiles ask for during a band whose a is read in place, the most urgent last: what the next
+// band and the end of this one need. Nothing of a product that fits the second cache.
+inline Runs runsOf(const MatmulTask& task, const Block& band) {
+  Runs runs;
+  if (band.packsA || !band.packsB || task.transposeA) return runs;
+  if (task.m * (task.k + task.n) < kNearFloats) return runs;
+  const int64_t next = band.row + band.rows;
+  const int64_t nextRows = lesser(band.rows, task.m - next);
+  const int64_t wide = task.strideOut;
+  if (isWhole(task, band)) runs.add(task.out + next * wide, nextRows * wide);
+  if (band.depth == task.strideA) runs.add(elementA(task, next, 0), nextRows * task.strideA);
+  if (!isWhole(task, band)) return runs;
+  if (task.residual != nullptr) runs.add(task.residual + next * wide, nextRows * wide);
+  for (int i = 0; i < task.finished.arrayCount; i++) {
+    runs.add(task.finished.arrays[i] + band.row * wide, band.rows * wide);
+  }
+  return runs;
+}
+
+// False where the call is to return.
+inline bool runBand(const MatmulTask& task, const Block& band, bool looksAhead, Polling& polling) {
+  if (band.packsA) packBlockA(task, band);
+  Runs runs = runsOf(task, band);
+  const bool fetches = !runs.empty() && isWhole(task, band);
+  for (int64_t j = 0; j < band.columns; j += band.panelColumns) {
+    if (polling.stopsAfter(band.rows * band.panelColumns * band.depth)) return false;
+    const int64_t next = j + kTileColumns < band.columns ? j + kTileColumns : 0;
+    const Lookahead ahead = packedLookahead(task.packB + next * band.depth, band.depth);
+    runPanel(task, band, j, looksAhead ? ahead : Lookahead{}, &runs);
+  }
+  const bool last = band.depthAt + band.depth == task.k && band.column + band.columns == task.n;
+  if (last) finish(task, band.row, band.rows, fetches);
+  return true;
+}
+
 void matmul(const MatmulTask& task) {
   if (task.m == 0 || task.n == 0) return;
   if (task.m == 1 && !task.transposeB) return rowProduct(task);
@@ -179,36 +236,27 @@ void matmul(const MatmulTask& task) {
   block.tileRows = thin ? task.m : kTileRows;
   block.panelColumns = thin ? kThinVectors[task.m] * kW : kTileColumns;
   const int64_t depth = lesser(kBlockDepth, task.k);
-  const bool near = lesser(kBlockColumns, task.n) * depth <= kNearFloats;
+  const int64_t columns = blockColumns(task);
+  const bool near = lesser(columns, task.n) * depth <= kNearFloats;
   block.packsA = task.n >= kPackColumnsMin && !thin && (task.transposeA || !near);
   const bool keepsB =
       task.reuse == Reuse::again && !thin && task.n <= kBlockColumns && task.k <= kBlockDepth;
-  const bool evicted = evictsItself(depth, task.strideB);
+  const bool evicted = task.n * depth > kStayingFloats || evictsItself(depth, task.strideB);
   const int64_t ownRows = task.m / task.bands.lanes;
   block.packsB = task.transposeB || ownRows >= (evicted ? kPackRowsMinEvicted : kPackRowsMin);
   const bool looksAhead = block.packsA && block.packsB && !near;
-  for (int64_t column = 0; column < task.n; column += kBlockColumns) {
-    block.column = column;
-    block.columns = lesser(kBlockColumns, task.n - column);
-    int64_t depthAt = 0;
+  for (; block.column < task.n; block.column += columns, block.pass++) {
+    block.columns = lesser(columns, task.n - block.column);
+    block.depthAt = 0;
     do {
-      block.depthAt = depthAt;
-      block.depth = lesser(kBlockDepth, task.k - depthAt);
+      block.depth = lesser(kBlockDepth, task.k - block.depthAt);
       const int64_t blockRows = block.packsA ? kBlockRows : fewRows(block.depth);
       for (bool first = true; takeRows(task.bands, task.m, first, blockRows, &block);
            first = false) {
         if (first && !keepsB) packBlockB(task, block);
-        if (block.packsA) packBlockA(task, block);
-        for (int64_t j = 0; j < block.columns; j += block.panelColumns) {
-          if (polling.stopsAfter(block.rows * block.panelColumns * block.depth)) return;
-          const int64_t next = j + kTileColumns < block.columns ? j + kTileColumns : 0;
-          const Lookahead ahead = packedLookahead(task.packB + next * block.depth, block.depth);
-          runPanel(task, block, j, looksAhead ? ahead : Lookahead{});
-        }
-        const bool last = depthAt + block.depth == task.k && column + block.columns == task.n;
-        if (last) finish(task, block.row, block.rows);
+        if (!runBand(task, block, looksAhead, polling)) return;
       }
-      depthAt += block.depth;
-    } while (depthAt < task.k);
+      block.depthAt += block.depth;
+    } while (block.depthAt < task.k);
   }
 }

@@ -1,5 +1,5 @@
-// What tiles ask for while they compute: the panel of b that comes next, into the second cache.
-// Asked for all at once, its lines would hold up the tiles' own loads.
+// What tiles ask for while they compute, into the second cache: the panel of b that comes next, or
+// runs of other arrays. Asked for all at once, these lines would hold up the tiles' own loads.
 
 constexpr int64_t kTileColumns = kTileVectors * kW;
 constexpr int64_t kBlockTiles = 96 / kTileRows;
@@ -40,3 +40,34 @@ inline void prefetchPart(const Lookahead& ahead, const float* piece) {
     for (int64_t line = 0; line < kTileColumns; line += kLineFloats) prefetchFar(piece + line);
   }
 }
+
+// Of runs, what a tile asks for with each round of k.
+constexpr int64_t kRunFloats = 2 * kLineFloats;
+
+// Runs of memory that are needed soon. The one added last is taken first.
+class Runs {
+ public:
+  void add(const float* first, int64_t floats) {
+    if (floats > 0) runs_[count_++] = {first, first + floats};
+  }
+
+  bool empty() const { return count_ == 0; }
+
+  // Where the next so many floats begin, or `none`.
+  const float* take(int64_t floats, const float* none) {
+    if (empty()) return none;
+    Run& run = runs_[count_ - 1];
+    const float* first = run.first;
+    if (run.end - first > floats) run.first += floats;
+    else count_--;
+    return first;
+  }
+
+ private:
+  struct Run {
+    const float *first, *end;
+  };
+
+  Run runs_[3 + kMaxMapValues];  // of a, the output, a residual and an epilogue
+  int count_ = 0;
+};

@@ -12,6 +12,7 @@ struct Block {
   int64_t row, rows;
   int64_t column, columns;
   int64_t depthAt, depth;
+  int64_t pass;  // blocks of columns before this one
   bool packsA, packsB;
   int64_t tileRows, panelColumns;
   // Where not null: a packed panel that is read in place, in rows of panelColumns.
@@ -34,7 +35,7 @@ static_assert(kBandsDepthMax <= kBlockDepth &&
 inline bool takeRows(const Bands& bands, int64_t m, bool first, int64_t most, Block* block) {
   const int64_t row = first ? 0 : block->row + block->rows;
   const Band band = bands.take == nullptr ? Band{row, lesser(most, m - row)}
-                                          : bands.take(bands.taker, kTileRows, most);
+                                          : bands.take(bands.taker, block->pass, kTileRows, most);
   block->row = band.row;
   block->rows = band.rows;
   return band.rows > 0;
@@ -78,7 +79,8 @@ inline void addResidual(const MatmulTask& task, float* out, int64_t rows, int64_
   }
 }
 
-void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Lookahead& ahead = {}) {
+void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Lookahead& ahead = {},
+              Runs* runs = nullptr) {
   const int64_t columns = lesser(block.panelColumns, block.columns - j);
   const int64_t padded = wholeVectors(columns);
   const bool inPlace = !block.packsB && columns == padded;
@@ -86,6 +88,7 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
   Tile tile{};
   tile.depth = block.depth;
   tile.ahead = ahead;
+  tile.runs = runs;
   tile.b = inPlace ? elementB(task, block.depthAt, block.column + j)
                    : task.packB + j * block.depth;
   tile.bDepth = inPlace ? task.strideB : padded;
@@ -111,6 +114,7 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
       const auto& kernels = i < ahead.rows ? kTiles.lookingAhead : kTiles.packed;
       kernel = kernels[stepsDepth ? 1 : 0][padded / kW - 1];
       if (i < ahead.rows) tile.ahead.first = ahead.first + i * ahead.rowStep;
+      if (runs != nullptr && !runs->empty()) kernel = kTiles.fetching[padded / kW - 1];
     }
     tile.a = block.packsA ? task.packA + i * block.depth
                           : elementA(task, block.row + i, block.depthAt);

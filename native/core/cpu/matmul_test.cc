@@ -132,6 +132,13 @@ void blocks() {
   allTransposes(17, 128, 643);
   checkProduct({31, 256, 321, false, false, true, false});
   checkProduct({144, 211, 321, false, true, true, true});
+  // A transposed b is streamed for any few rows.
+  for (int64_t m : {1, 3, 11}) checkProduct({m, 211, 323, false, true, true, false});
+  // From 145 rows on a large b is cut into blocks that stay in the second cache.
+  checkProduct({147, 531, 509, false, false, true, true});
+  checkProduct({145, 2100, 65, false, true, true, false});
+  // Tiles ask for the rows that come next.
+  checkProduct({1031, 37, 170, false, false, false, false});
   // Tiles look ahead in a packed b, whose last panel is narrow.
   checkProduct({151, 531, 515, false, true, true, true});
   checkProduct({2, 2100, 300, false, true, true, false});

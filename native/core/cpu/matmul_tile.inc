@@ -18,14 +18,15 @@ struct Tile {
   bool relu;
   const float* next;  // where the next tile's output is
   Lookahead ahead;    // from the tile's first row on, for a kernel that looks ahead
+  Runs* runs;         // for a kernel that fetches
 };
 
 // Where a step of 1 is known at compile time.
 enum class Step { row, depth };
 
 // What a kernel knows of b: nothing; that it is packed, and so is an a of Step::row; or also which
-// panel comes next.
-enum class Panel { any, packed, lookingAhead };
+// panel comes next. One that is `fetching` knows it to be packed, and asks for runs.
+enum class Panel { any, packed, lookingAhead, fetching };
 
 constexpr int kMaxVectors = 8;
 
@@ -47,11 +48,15 @@ template <int kVectors>
   }
 }
 
+// Of k, from asking for a row of b to reading it.
+constexpr int64_t kStepsAhead = 4;
+
 // The sums of a tile. All loops over them are flat and unrolled whole: compilers give an array
 // registers only where they see every index early enough, else it passes through memory.
 template <int kRows, int kVectors>
 struct TileSums {
   static constexpr int kCount = kRows * kVectors;
+  static constexpr int kSumsPerLine = kRows * kLineFloats / kW;
   Vector of[kCount];
 
   [[gnu::always_inline]] void read(const float* from, int64_t stride) {
@@ -70,14 +75,18 @@ struct TileSums {
     }
   }
 
-  // Takes every chain kSteps further, and moves a and b on.
-  template <int kSteps>
+  // Takes every chain kSteps further, and moves a and b on. kFetches: b streams from the second
+  // cache, and each line of a later row is asked for between the multiply-adds.
+  template <int kSteps, bool kFetches = false>
   [[gnu::always_inline]] void extend(const float*& a, int64_t aRow, int64_t aDepth, const float*& b,
                                      int64_t bDepth) {
 #pragma GCC unroll 8
     for (int k = 0; k < kSteps; k++, a += aDepth, b += bDepth) {
 #pragma GCC unroll 64
       for (int i = 0; i < kCount; i++) {
+        if (kFetches && i % kSumsPerLine == kSumsPerLine / 2) {
+          prefetchBefore(of[i], b + kStepsAhead * bDepth + i / kSumsPerLine * kLineFloats);
+        }
         of[i] = fma(spread(a[i / kVectors * aRow]), load(b + i % kVectors * kW), of[i]);
       }
     }
@@ -119,13 +128,18 @@ void tile(const Tile& t) {
     if (left == due) [[unlikely]] {
       fetchRow();
       due -= span;
+      if constexpr (kPanel == Panel::fetching) ahead = t.runs->take(span * kRunFloats, b);
     }
     if constexpr (kPanel == Panel::lookingAhead && kStep == Step::row) {
       static_assert(kRound * kLookaheadFloats <= kLineFloats);
       prefetchFar(ahead);
       ahead += kRound * kLookaheadFloats;
     }
-    sums.template extend<kRound>(a, aRow, aDepth, b, bDepth);
+    if constexpr (kPanel == Panel::fetching) {
+      for (int64_t line = 0; line < kRunFloats; line += kLineFloats) prefetchFar(ahead + line);
+      ahead += kRunFloats;
+    }
+    sums.template extend<kRound, kPacked>(a, aRow, aDepth, b, bDepth);
   }
 #pragma GCC unroll 1
   while (unfetched > 0) fetchRow();
@@ -145,6 +159,7 @@ struct TileTable {
   // Of kTileRows.
   TileKernel packed[2][kTileVectors];
   TileKernel lookingAhead[2][kTileVectors];
+  TileKernel fetching[kTileVectors];  // of Step::depth
 };
 
 template <int kRows, int kVectors>
@@ -152,6 +167,7 @@ constexpr void fillTiles(TileTable* table) {
   table->kernels[0][kRows - 1][kVectors - 1] = tile<Step::row, kRows, kVectors>;
   table->kernels[1][kRows - 1][kVectors - 1] = tile<Step::depth, kRows, kVectors>;
   if constexpr (kRows == kTileRows) {
+    table->fetching[kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::fetching>;
     table->packed[0][kVectors - 1] = tile<Step::row, kRows, kVectors, Panel::packed>;
     table->packed[1][kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::packed>;
     table->lookingAhead[0][kVectors - 1] = tile<Step::row, kRows, kVectors, Panel::lookingAhead>;

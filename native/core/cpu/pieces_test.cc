@@ -296,6 +296,79 @@ void lateLanes() {
   });
 }
 
+// ROWS-1: lanes that are passes apart, in a random order of turns.
+void passes(int64_t rows, int lanes) {
+  constexpr int64_t kPasses = 4;
+  RowShares shares;
+  shares.reset(lanes);
+  std::vector<int> given(static_cast<size_t>(kPasses * rows));
+  std::vector<int64_t> passOf(static_cast<size_t>(lanes));
+  for (const float x : randomFloats(static_cast<uint32_t>(rows), 4000)) {
+    // The first lanes have most turns.
+    const auto lane = static_cast<int>(x * x * 0.999f * static_cast<float>(lanes));
+    int64_t& pass = passOf[static_cast<size_t>(lane)];
+    if (pass == kPasses) continue;
+    const Band band = shares.take({lane, lanes, lane}, pass, rows, 8, 24);
+    if (!CHECK(band.rows <= 24 && band.row >= 0 && band.row + band.rows <= rows)) return;
+    const auto first = given.begin() + pass * rows;
+    std::for_each(first + band.row, first + band.row + band.rows, [](int& times) { times++; });
+    if (band.rows > 0) continue;
+    CHECK(std::count(first, first + rows, 1) == rows);
+    pass++;
+  }
+  CHECK(std::count(given.begin(), given.end(), 1) == kPasses * rows);
+}
+
+// Lanes share the rows of each block of a b that is cut.
+void cutFactor() {
+  constexpr int32_t m = 300, k = 512, n = 260;
+  ProgramWords program;
+  const int32_t a = program.value({m, k}, 0, 0);
+  const int32_t b = program.value({k, n}, 0, 4 * m * k);
+  const int32_t out = program.value({m, n}, 0, 4 * (m + n) * k);
+  program.op(OpKind::matmul, {a, b, out, -1, -1, 0});
+  const std::vector<int32_t> words = program.words();
+  std::vector<float> expected;
+  forEachLevel([&](const Level& level) {
+    for (const int lanes : {1, 2}) {
+      std::vector<float> memory = randomFloats(1, (m + n) * k + m * n);
+      Engine engine;
+      engine.level = &level;
+      useMemory(engine, memory);
+      Message message;
+      CHECK(engine.lanes.resize(lanes, false));
+      CHECK(run(&engine, words.data(), words.size(), &message) == Outcome::done);
+      if (expected.empty()) expected = memory;
+      CHECK(differing(memory, expected) == 0);
+    }
+  });
+}
+
+// Rows that are told to be finished are one lane's in all columns: their b is not cut.
+void sharedPasses() {
+  constexpr int64_t m = 300, k = 512, n = 260;
+  const std::vector<float> factors = randomFloats(1, m * k);
+  std::vector<float> out(m * n);
+  forEachLevel([&](const Level& level) {
+    Workspace workspace;
+    CHECK(workspace.reserve(*level.kernels, 0, 1));
+    for (const bool isTold : {false, true}) {
+      int64_t last = -1;
+      MatmulTask task{factors.data(), factors.data(), out.data(), nullptr, m, n, k, k, n, n,
+                      false, false, false, workspace.packA(0), workspace.packB(0), {}};
+      const auto takeNone = [](const void* seen, int64_t pass, int64_t, int64_t) {
+        **static_cast<int64_t* const*>(seen) = pass;
+        return Band{0, 0};
+      };
+      int64_t* const seen = &last;
+      task.bands = {takeNone, &seen, 2};
+      if (isTold) task.finished.call = [](void*, const float*, int64_t, bool) {};
+      level.kernels->matmul(task);
+      CHECK(last == (isTold ? 0 : 1));
+    }
+  });
+}
+
 }  // namespace
 
 int main() {
@@ -305,6 +378,9 @@ int main() {
   lanes();
   borrowedLanes();
   lateLanes();
+  for (const int64_t rows : {17, 301}) passes(rows, 3);
+  cutFactor();
+  sharedPasses();
   CHECK(Workspace::liveBytes() == 0);
   return report();
 }

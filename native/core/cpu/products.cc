@@ -80,11 +80,11 @@ void runShare(Engine& engine, ProductTask<Element> task, const Piece& piece) {
                       task.n <= kBandsColumnsMax &&
                       blockOf(task.m, task.n, {0, piece.count, 0}).columns.size() == task.n;
   if (!shares) return runBlock(engine, task, piece);
-  const auto take = [&](int64_t tile, int64_t most) {
-    return engine.rowShares.take(piece, task.m, tile, most);
+  const auto take = [&](int64_t pass, int64_t tile, int64_t most) {
+    return engine.rowShares.take(piece, pass, task.m, tile, most);
   };
-  const auto call = [](const void* taker, int64_t tile, int64_t most) {
-    return (*static_cast<decltype(take)*>(taker))(tile, most);
+  const auto call = [](const void* taker, int64_t pass, int64_t tile, int64_t most) {
+    return (*static_cast<decltype(take)*>(taker))(pass, tile, most);
   };
   task.bands = {call, &take, piece.count};
   runBlock(engine, task, {0, 1, piece.lane});

@@ -28,7 +28,6 @@ struct Head {
   int64_t sample, head;
 
   int64_t wide() const { return shape.heads * shape.size; }
-  int64_t padded() const { return paddedTokens(shape.tokens); }
   // Queries (0), keys (1) or values (2) in a qkv or its gradient.
   template <typename Float>
   Float* part(Float* qkv, int64_t which) const {
@@ -157,6 +156,7 @@ void attention(const AttentionTask& task) {
         weighRows(scores, seen, head.rows(task.qkv, 2), columns, out, wide);
       });
     });
+    if (polling.stopped) return;
     mapTwo(logSum, sums, logSum, shape.tokens, [](Vector x, Vector y) { return add(x, logOf(y)); });
   });
 }

@@ -27,7 +27,7 @@ struct Band {
 
 // Where several lanes are given one product: each asks for the rows that it makes next, until it
 // gets none (row_shares.h), in a pass for each block of columns. Then k and n are within the limits
-// below, so that k is one block, and so is n where the task is told of finished rows.
+// below, so that k is one block, and so is n of bf16 or where the task is told of finished rows.
 struct Bands {
   Band (*take)(const void* taker, int64_t pass, int64_t tile, int64_t most) = nullptr;
   const void* taker = nullptr;

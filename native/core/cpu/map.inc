@@ -100,6 +100,7 @@ struct MapRun {
   int streamCount = 0;
 
   explicit MapRun(const MapTask& given) : task(given) {
+    for (int i = 0; i < task.inputCount; i++) places[i] = {};
     const bool isShort = task.passes == 0 && task.rank > 0 && task.to - task.from == task.length;
     setStrip(isShort && task.length <= kShortRow);
     if (shares && strip < 2 * task.length) setStrip(false);

@@ -21,8 +21,9 @@ inline void packWholeTransposed(const float* from, int64_t stride, int64_t rows,
 }
 
 // to[k * step + i] = from[i * stride + k] for i < rows, k < depth; `readable` rows may be read.
-// Rows are taken in blocks from the last to the first: a block may write past its rows, onto places
-// that later blocks or later k overwrite, and at most kTransposeBlock floats past the end.
+// Rows that are no whole vectors are taken in blocks from the last to the first: a block may write
+// past its rows, onto places that later blocks or later k overwrite, and at most kTransposeBlock
+// floats past the end.
 inline void packTransposed(const float* from, int64_t stride, int64_t rows, int64_t depth,
                            float* to, int64_t step, int64_t readable) {
   constexpr int64_t kBlock = kTransposeBlock;

@@ -5,9 +5,9 @@ inline void transposeVectors(const float* from, int64_t stride, float* to, int64
   __m512 rows[8], pair[8], quad[8];
   const float* lower = from + 8 * stride;
   for (int i = 0; i < 8; i++) {
-    const __m512d first = _mm512_castps_pd(_mm512_castps256_ps512(_mm256_loadu_ps(from + i * stride)));
+    const __m256d first = _mm256_castps_pd(_mm256_loadu_ps(from + i * stride));
     const __m256d second = _mm256_castps_pd(_mm256_loadu_ps(lower + i * stride));
-    rows[i] = _mm512_castpd_ps(_mm512_insertf64x4(first, second, 1));
+    rows[i] = _mm512_castpd_ps(_mm512_insertf64x4(_mm512_castpd256_pd512(first), second, 1));
   }
   for (int i = 0; i < 8; i += 2) {
     pair[i] = _mm512_unpacklo_ps(rows[i], rows[i + 1]);

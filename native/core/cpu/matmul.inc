@@ -214,7 +214,8 @@ inline Runs runsOf(const MatmulTask& task, const Block& band) {
 inline bool runBand(const MatmulTask& task, const Block& band, bool looksAhead, Polling& polling) {
   if (band.packsA) packBlockA(task, band);
   Runs runs = runsOf(task, band);
-  const bool fetches = !runs.empty() && isWhole(task, band);
+  // The arrays of the band's end are taken first; shallow tiles may not get through them.
+  const int others = isWhole(task, band) ? runs.left() - task.finished.arrayCount : -1;
   for (int64_t j = 0; j < band.columns; j += band.panelColumns) {
     if (polling.stopsAfter(band.rows * band.panelColumns * band.depth)) return false;
     const int64_t next = j + kTileColumns < band.columns ? j + kTileColumns : 0;
@@ -222,7 +223,7 @@ inline bool runBand(const MatmulTask& task, const Block& band, bool looksAhead, 
     runPanel(task, band, j, looksAhead ? ahead : Lookahead{}, &runs);
   }
   const bool last = band.depthAt + band.depth == task.k && band.column + band.columns == task.n;
-  if (last) finish(task, band.row, band.rows, fetches);
+  if (last) finish(task, band.row, band.rows, runs.left() <= others);
   return true;
 }
 

@@ -51,6 +51,8 @@ class Runs {
     if (floats > 0) runs_[count_++] = {first, first + floats};
   }
 
+  // Runs that are not taken to their end.
+  int left() const { return count_; }
   bool empty() const { return count_ == 0; }
 
   // Where the next so many floats begin, or `none`.

@@ -2,6 +2,8 @@
 import { createHash } from 'node:crypto';
 
 const HASH_BYTES = 32;
+/** So much is copied and hashed in a millisecond or two. */
+const SLICE_BYTES = 262_144;
 
 function hashOf(bytes: Uint8Array): Buffer {
   return createHash('sha256').update(bytes).digest();
@@ -10,6 +12,23 @@ function hashOf(bytes: Uint8Array): Buffer {
 /** The file for these contents. */
 export function seal(contents: Uint8Array): Uint8Array {
   return Buffer.concat([contents, hashOf(contents)]);
+}
+
+/** As `seal`, for contents that would hold up the thread: awaits `pause` between two slices. */
+export async function sealInSlices(
+  contents: Uint8Array,
+  pause: () => Promise<void>,
+): Promise<Uint8Array> {
+  const file = Buffer.allocUnsafeSlow(contents.length + HASH_BYTES);
+  const hash = createHash('sha256');
+  for (let at = 0; at < contents.length; at += SLICE_BYTES) {
+    if (at > 0) await pause();
+    const slice = contents.subarray(at, at + SLICE_BYTES);
+    file.set(slice, at);
+    hash.update(slice);
+  }
+  file.set(hash.digest(), contents.length);
+  return file;
 }
 
 /** The contents of a file; undefined if `seal` did not make it so. */

@@ -18,7 +18,7 @@ export interface MemberDisk {
 
 /** @throws DistributionError DISTRIBUTION_STORAGE_IN_USE, DISTRIBUTION_LOG_CORRUPT */
 export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk> {
-  const { id, storage, founders, earlierBoots, beforeSnapshot } = options;
+  const { id, storage, founders, earlierBoots, beforeSnapshot, timers } = options;
   const lock = await storage.lock(`${NAME}/lock`);
   if (lock.kind === 'held') {
     throw new DistributionError('DISTRIBUTION_STORAGE_IN_USE',
@@ -31,8 +31,9 @@ export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk
     const hasBoot = await storage.read(BOOT_FILE) !== undefined;
     if (hasBoot && (await storage.list(`${NAME}/log-`)).length === 0)
       throw missing(`${NAME}/log-*`, 'this member would forget what it promised');
+    const pause = (): Promise<void> => timers.sleep(0);
     const store = (opened =
-      await RaftStore.open({ storage, name: NAME, founders, beforeSnapshot }));
+      await RaftStore.open({ storage, name: NAME, founders, beforeSnapshot, pause }));
     if (!hasBoot && store.stored.hardState.term > 0)
       throw missing(BOOT_FILE, 'the group would take this start for an earlier one');
     const boot = await nextBoot(storage, earlierBoots);

@@ -69,6 +69,22 @@ it('commits while its snapshot waits for the disk', async () => {
   held[0]?.();
 });
 
+it('its thread is free for timers while it hashes a large snapshot', async () => {
+  const storage = memoryStorage();
+  const replace = storage.replace.bind(storage);
+  const events: string[] = [];
+  storage.replace = (name, content) => {
+    if (name === 'raft/snapshot') events.push('snapshot');
+    return replace(name, content);
+  };
+  const beforeSnapshot = async () => void time.timers.after(0, () => events.push('timer'));
+  const snapshotBytes = 2 ** 19;
+  const { member, pass, time } = await founded(['a'], { storage, snapshotBytes, beforeSnapshot });
+  await pass(member('a').propose(new Uint8Array(snapshotBytes)));
+  await time.run(TICK_MS);
+  expect(events).toEqual(['timer', 'snapshot']);
+});
+
 async function commandsOf(consensus: Consensus, count: number): Promise<readonly string[]> {
   const found: string[] = [];
   for await (const { command } of consensus.committed(1)) {

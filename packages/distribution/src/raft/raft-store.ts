@@ -14,7 +14,7 @@ import {
   ByteWriter, count, decode, encode, encodeView, listOf, optional, record,
 } from '../binary.js';
 import { DistributionError } from '../errors.js';
-import { seal, unseal } from '../sealed.js';
+import { sealInSlices, unseal } from '../sealed.js';
 import type {
   Configuration, Entry, HardState, Ready, Snapshot, StoredState,
 } from './contract.js';
@@ -50,6 +50,11 @@ export interface RaftStoreOptions {
   readonly founders: readonly string[];
   /** As in `RaftOptions`. */
   readonly beforeSnapshot?: () => Promise<void>;
+  /**
+   * Awaited between the slices of a large snapshot that is hashed, to let the thread do other work.
+   * @default it resolves at once
+   */
+  readonly pause?: () => Promise<void>;
 }
 
 /** Of entries in one record. */
@@ -65,6 +70,7 @@ export class RaftStore {
   readonly #storage: Storage;
   readonly #name: string;
   readonly #beforeSnapshot: RaftStoreOptions['beforeSnapshot'];
+  readonly #pause: () => Promise<void>;
   #log: Log;
   /** The log of the snapshot that is being written. */
   #nextLog: Log | undefined;
@@ -78,7 +84,7 @@ export class RaftStore {
   readonly #entries: Entry[];
 
   private constructor(
-    { storage, name, beforeSnapshot }: RaftStoreOptions,
+    { storage, name, beforeSnapshot, pause = async () => undefined }: RaftStoreOptions,
     log: Log,
     generation: number,
     { hardState, snapshot, entries }: StoredState,
@@ -86,6 +92,7 @@ export class RaftStore {
     this.#storage = storage;
     this.#name = name;
     this.#beforeSnapshot = beforeSnapshot;
+    this.#pause = pause;
     this.#log = log;
     this.#generation = generation;
     this.#hardState = hardState;
@@ -217,8 +224,9 @@ export class RaftStore {
     await this.#write(log, { hardState: this.#hardState, entries: this.#entries });
     await this.#beforeSnapshot?.();
     const writer = new ByteWriter(this.#snapshot.data.length);
-    const file = encode(fileForm, { log: generation, snapshot: this.#snapshot }, writer);
-    await this.#storage.replace(`${this.#name}/snapshot`, seal(file));
+    const contents = encode(fileForm, { log: generation, snapshot: this.#snapshot }, writer);
+    const file = await sealInSlices(contents, this.#pause);
+    await this.#storage.replace(`${this.#name}/snapshot`, file);
     const old = this.#log;
     this.#log = log;
     this.#nextLog = undefined;

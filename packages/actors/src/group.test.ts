@@ -5,7 +5,7 @@ import type { ActorGroup } from './group.js';
 import { ref, reply, u32, value } from './kinds.js';
 import { exitSignal } from './phases.js';
 import type { ActorRefObject } from './ref-object.js';
-import { steppedSystem } from './testing/index.js';
+import { steppedCluster, steppedSystem } from './testing/index.js';
 import type { SteppedSystem } from './testing/index.js';
 
 const Counter = actor('file:///counter.js', 'Counter', {
@@ -21,7 +21,7 @@ const Counter = actor('file:///counter.js', 'Counter', {
 
 const absorb = reply(value<string>(), u32);
 /** Its text shows the order in which parts came together. */
-const Part = actor('file:///part.js', 'Part', {
+export const Part = actor(import.meta.url, 'Part', {
   init: (_self, text: string) => text,
   messages: {
     absorb, pass: reply({ to: ref<{ absorb: typeof absorb }>() }, u32), get: reply(value<string>()),
@@ -138,6 +138,16 @@ test('GROUP-3: no round follows one that has failed; none and doubles are refuse
   await expect(all.slice(0, 0).treeReduce(Promise.resolve)).rejects.toThrow('needs members');
   const doubled = group([...all.members, system.on(1, all.members[2])]);
   await expect(doubled.treeReduce(Promise.resolve)).rejects.toThrow('each of them once');
+});
+
+test('GROUP-3: two references that are found to be of one actor fail a reduction', async () => {
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Part], workers: 1 });
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  b.main.names.register('x', b.spawn(0, Part, 'x'));
+  const all = group([...'ab'].flatMap((text) =>
+    [a.spawn(0, Part, text), a.actorOn('b', 'x', Part)]));
+  const reduced = all.treeReduce((into, from) => from.ask.pass({ to: into }));
+  await Promise.all([expect(reduced).rejects.toThrow('each of them once'), nodes.settle()]);
 });
 
 test('a broadcast refuses what it would not wait for', () => {

@@ -59,7 +59,8 @@ export interface ActorGroup<P> {
    * settles when that has it: no part comes to the caller. In round k, from 0, each multiple of
    * 2^(k+1) takes in the rank 2^k above it, so merging need be associative but not commutative.
    * Rejects as `gather` does, after the round of the first failure; what was merged stays so.
-   * @throws ActorsError ACTORS_OPTION_INVALID, also without members or with one of them twice
+   * @throws ActorsError ACTORS_OPTION_INVALID, also without members or with one of them twice;
+   *   of references whose actors were not found yet that is known only after the last round
    */
   treeReduce(merge: Merge<P>, options?: GatherOptions): Promise<ActorRef<P>>;
 }
@@ -139,18 +140,23 @@ async function treeReduce<P>(
   options: GatherOptions = {},
 ): Promise<ActorRef<P>> {
   const resolved = resolveGatherOptions(options);
-  const distinct = new Set(members.map(({ id }) => `${id.node} ${id.index} ${id.generation}`));
-  if (members.length === 0 || distinct.size < members.length) {
-    const text = 'a reduction along a tree needs members, and each of them once';
-    throw new ActorsError('ACTORS_OPTION_INVALID', text);
-  }
+  requireDistinct(members);
   let holders = members;
   while (holders.length > 1) {
     const [takers, givers] = [0, 1].map((parity) => holders.filter((_, n) => n % 2 === parity));
     await gather(givers, (giver, n) => merge(takers[n], giver), resolved);
     holders = takers;
   }
+  // A reference to another node has its actor's id only since that was found.
+  requireDistinct(members);
   return holders[0];
+}
+
+function requireDistinct(members: readonly ActorRef[]): void {
+  const distinct = new Set(members.map(({ id }) => `${id.node} ${id.index} ${id.generation}`));
+  if (members.length > 0 && distinct.size === members.length) return;
+  const text = 'a reduction along a tree needs members, and each of them once';
+  throw new ActorsError('ACTORS_OPTION_INVALID', text);
 }
 
 function resolveGatherOptions(options: GatherOptions): Required<GatherOptions> {

@@ -7,7 +7,7 @@ import type { ExitReason, ExitRequest } from './contract/behaviour.js';
  */
 export const Phase = Object.freeze({ free: 0, starting: 1, running: 2, down: 3, terminating: 4 });
 
-/** The word `scheduled` from a supervised exit to the next start; the phase follows (LIVES-6). */
+/** The word `scheduled` from a supervised exit until the next start completes (LIVES-6). */
 export const EXITED = 2;
 
 /** Bits for the owner of an actor (ACTORS-O5). */

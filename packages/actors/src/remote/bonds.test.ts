@@ -331,6 +331,22 @@ test('WATCH-2: and though the next start begins while the monitor is made', asyn
   expect(await settled(nodes, witness.ask.heard())).toEqual(['down crashed']);
 });
 
+test('WATCH-2: a watch that begins during a start is not told the exit before it', async () => {
+  const { nodes, a, b } = cluster({ relations: RELATIONS, behaviours: [Brief, Witness, Slow] });
+  const tree = await settled(nodes, b.supervise('T', supervisor({ children: [child('x', Slow)] })));
+  b.main.names.register('x', tree.ref('x'));
+  await hoarder(nodes);
+  starts.allowed = b.time.timers.sleep(200);
+  b.exit(tree.ref('x'), 'killed');
+  await pass(nodes, 100, 100);
+  const witness = a.spawn(0, Witness);
+  witness.tell.monitor({ other: a.actorOn('b', 'x', Slow) });
+  await pass(nodes, 400, 100);
+  tree.ref('x').tell.fail();
+  await pass(nodes, 200, 100);
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['down crashed']);
+});
+
 test('INCOMING-5, BOND-3: a node without blocks goes on with what needs none', async () => {
   const { nodes, a, b } = cluster({ maxActors: 8 });
   const other = a.spawnOn('b', Brief);

@@ -132,7 +132,7 @@ export class Watches {
     for (const watch of this.#unrecorded.splice(0)) {
       const { peer, watched: { id, peers } } = watch;
       if (!peers.has(peer)) continue;
-      // A start hides the exit before it until it completes, and may begin while this looks.
+      // A start hides the exit before it just before it completes, and may begin while this looks.
       const before = this.#lastExited(id);
       const isTried: boolean = hasRoom && this.#wordOf(id, 'phase') !== Phase.starting;
       const isRecorded: boolean = isTried && this.#record(peer, id);

@@ -68,7 +68,7 @@ export class Starts {
   /** Starts the next incarnation of an actor that is new or down. */
   start(index: number, block: number): void {
     Atomics.store(this.#words, block + word.phase, Phase.starting);
-    this.#words[block + plain.scheduled] = 1;
+    this.#words[block + plain.scheduled] ||= 1;
     const behaviour = this.#words[block + plain.behaviour];
     if (this.#thread.programs[behaviour] !== undefined) this.#begin(index, block);
     else this.#whenImported(index, [behaviour], () => this.#begin(index, block));
@@ -203,6 +203,8 @@ export class Starts {
 
   #started(index: number, block: number): void {
     const words = this.#words;
+    // EXITED is of the last start that was counted.
+    words[block + plain.scheduled] = 1;
     Atomics.add(words, block + word.incarnation, 1);
     Atomics.store(words, block + word.phase, Phase.running);
     if (words[block + plain.restartType] === 0) freeArgs(this.#thread, block);

@@ -19,7 +19,7 @@ export const Signal = Object.freeze({
   normal: 16,
   /** Anything about its relations: news of either kind, or many that are over. */
   related: 32,
-  /** No more than news of a monitor, or of a link (NEWS-4). */
+  /** No more than news of a monitor, or of a link (NEWS-4); or a stand-in's new link (BOND-5). */
   monitorNews: 64,
   linkNews: 128,
 });

@@ -31,6 +31,8 @@ interface Indexed {
 export class RelationIndex {
   readonly #records: RelationRecords;
   readonly #byHead = new Map<number, Indexed>();
+  /** The newest end that `newEndsOf` has given. */
+  readonly #given = new Map<number, number>();
 
   constructor(records: RelationRecords) {
     this.#records = records;
@@ -43,6 +45,13 @@ export class RelationIndex {
     let node = Atomics.load(words, head + ends);
     for (; node > 0 && node !== seen; node = lists.next(node)) nodes.push(node);
     return nodes;
+  }
+
+  /** Those since the last call; all once its list was taken. Of an actor that never moves. */
+  newEndsOf(head: number): readonly number[] {
+    const added = this.endsOf(head, this.#given.get(head));
+    if (added.length > 0) this.#given.set(head, added[0]);
+    return added;
   }
 
   /** Some of them, among which are those of all its living links with `other`. */
@@ -60,6 +69,7 @@ export class RelationIndex {
   forget(head: number): void {
     this.#records.words[head + kept] &= KEPT_MASK;
     this.#byHead.delete(head);
+    this.#given.delete(head);
   }
 
   #begin(head: number): Indexed {

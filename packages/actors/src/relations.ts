@@ -164,15 +164,25 @@ export class Relations {
 
   /** Owner only: whom an actor is linked to. */
   linkedTo(own: IdWords): readonly IdWords[] {
-    return this.#links(own).map((node) => this.records.actorOf(node ^ 1));
+    const nodes = this.#index.endsOf(this.records.head(indexOfId(own.low)));
+    return this.#linksAmong(nodes, own).map((node) => this.records.actorOf(node ^ 1));
+  }
+
+  /** Owner of a stand-in only: some of them, among whom are all since the last call. */
+  newlyLinkedTo(own: IdWords): readonly IdWords[] {
+    const nodes = this.#index.newEndsOf(this.records.head(indexOfId(own.low)));
+    return this.#linksAmong(nodes, own).map((node) => this.records.actorOf(node ^ 1));
+  }
+
+  #links(own: IdWords, other: IdWords): readonly number[] {
+    const nodes = this.#index.endsWith(this.records.head(indexOfId(own.low)), other);
+    return this.#linksAmong(nodes, own, other);
   }
 
   /** Owner of `own` only: its ends of links that it has neither ended nor severed. */
-  #links(own: IdWords, other?: IdWords): readonly number[] {
+  #linksAmong(nodes: readonly number[], own: IdWords, other?: IdWords): readonly number[] {
     const { records } = this;
     const found: number[] = [];
-    const head = records.head(indexOfId(own.low));
-    const nodes = other ? this.#index.endsWith(head, other) : this.#index.endsOf(head);
     for (const node of nodes) {
       const state = records.stateOf(node >> 1);
       if ((state & Flag.alive) === 0 || (state & Flag.isLink) === 0) continue;

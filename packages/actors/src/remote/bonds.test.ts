@@ -8,6 +8,7 @@ import { ref, reply, u32, value } from '../kinds.js';
 import { Notices } from '../notices.js';
 import { Signal } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
+import { RelationRecords } from '../relation-records.js';
 import { Relations } from '../relations.js';
 import { imageOf, placeActor } from '../spawn.js';
 import { child, supervisor } from '../supervisor-spec.js';
@@ -432,4 +433,48 @@ test('BOND-4: when its end was acknowledged, the other actor can link again', as
   brief.tell.linkAndFail({ other: b.actorOn('a', 'witness', Witness) });
   await nodes.settle();
   expect(await settled(nodes, witness.ask.heard())).toEqual(['exited crashed']);
+});
+
+/** An actor of b with so many links to actors of a, after the first sweep of its stand-in. */
+async function hub(links: number) {
+  const { nodes, a, b } = cluster({ relations: 4 * links });
+  const own = b.spawn(0, Witness) as ActorRef as ActorRefObject;
+  b.main.names.register('hub', own);
+  const other = a.actorOn('b', 'hub', Witness);
+  const linkAndStop = async (): Promise<void> => {
+    const brief = a.spawn(0, Brief);
+    brief.tell.link({ other });
+    await nodes.settle();
+    brief.tell.stop();
+    await nodes.settle();
+  };
+  for (let n = 0; n < links; n += 1) a.spawn(0, Brief).tell.link({ other });
+  await linkAndStop();
+  return { nodes, a, other, linkAndStop, linksThere: () => b.main.relations.linkedTo(own).length };
+}
+
+test('BOND-5: a link and an exit read few of the links that a stand-in has', async () => {
+  const { nodes, other, linkAndStop } = await hub(300);
+  await linkAndStop();
+  const reading = vi.spyOn(RelationRecords.prototype, 'stateOf');
+  await linkAndStop();
+  const reads = reading.mock.calls.length;
+  reading.mockRestore();
+  expect(reads).toBeLessThan(100);
+  expect(await settled(nodes, other.ask.heard())).toEqual(Array(3).fill('exited normal'));
+});
+
+test('BOND-5: a link is told that was seen before the news of the exit before it', async () => {
+  const { nodes, a, other, linksThere } = await hub(8);
+  const brief = (await settled(nodes, a.supervise('T', SUPERVISED))).ref('x');
+  brief.tell.link({ other });
+  await nodes.settle();
+  const taking = vi.spyOn(Relations.prototype, 'takeNews').mockReturnValue(0);
+  brief.tell.fail();
+  brief.tell.link({ other });
+  await pass(nodes, 2);
+  taking.mockRestore();
+  a.spawn(0, Brief).tell.link({ other });
+  await nodes.settle();
+  expect(linksThere()).toBe(10);
 });

@@ -11,10 +11,13 @@
  * BOND-4: the end of a link is acknowledged. Until then a link that the other node tells of is not
  *   made, unless this one has linked again: the end, which crosses it, ends it there. So when no
  *   frame is under way, two actors are linked on both nodes or on neither.
+ * BOND-5: a new link or an exit costs the same however many links the stand-in has. All are read
+ *   only at the signal `related`, as after an unlink, which does not say whose it was.
  */
 import { indexOfId } from '../actor-id.js';
 import { exitEvent, readExit } from '../exit-event.js';
 import { ActorBlock } from '../layouts.js';
+import { Signal } from '../phases.js';
 import type { News } from '../relations.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
@@ -45,25 +48,25 @@ export class Bonds {
   }
 
   /** Something about a stand-in's relations has changed. */
-  look(standIn: StandIn): void {
+  look(standIn: StandIn, signals: number = Signal.related): void {
     const { thread: { relations }, border } = this.#parts;
     // News wait for an actor that was asked for. They are not for the next one of a name or key.
     const isAwaited = standIn.actor === undefined && !border.follows(standIn);
     const exits = isAwaited ? [] : this.#takeNews(standIn);
     relations.sweep(standIn);
     if (standIn.actor === undefined) return;
-    const linked = new Map(
-      relations.linkedTo(standIn).map((id) => [idKey(id.low, id.high), id] as const),
-    );
+    const readsAll = (signals & Signal.related) !== 0;
+    const ids = readsAll ? relations.linkedTo(standIn) : relations.newlyLinkedTo(standIn);
+    const linked = new Map(ids.map((id) => [idKey(id.low, id.high), id] as const));
     this.#tellExits(standIn, exits);
     const known = this.#known.get(standIn) ?? new Map<number, IdWords>();
     const added = [...linked].filter(([key]) => !known.has(key));
     if (added.length > 0)
       for (const other of othersOf(standIn)) this.#tellExits(other, this.#takeNews(other));
     for (const [key, id] of added)
-      if (!this.#tell(FrameKind.link, standIn, id, NO_EXIT)) linked.delete(key);
-    this.#unlinkBut(standIn, linked);
-    if (linked.size > 0) this.#known.set(standIn, linked);
+      if (this.#tell(FrameKind.link, standIn, id, NO_EXIT)) known.set(key, id);
+    if (readsAll) this.#unlinkBut(standIn, linked);
+    if (known.size > 0) this.#known.set(standIn, known);
     else this.#known.delete(standIn);
   }
 
@@ -97,18 +100,24 @@ export class Bonds {
   }
 
   #unlinkBut(standIn: StandIn, linked: ReadonlyMap<number, IdWords>): void {
-    for (const [key, id] of this.#known.get(standIn) ?? []) {
-      const stays = linked.has(key) ||
-        othersOf(standIn).some((other) => this.#known.get(other)?.has(key));
+    const known = this.#known.get(standIn) ?? new Map<number, IdWords>();
+    for (const [key, id] of known) {
+      if (linked.has(key)) continue;
+      known.delete(key);
+      const stays = othersOf(standIn).some((other) => this.#known.get(other)?.has(key));
       if (!stays) this.#tell(FrameKind.unlink, standIn, id, NO_EXIT);
     }
   }
 
   #tellExits(standIn: StandIn, exits: readonly News[]): void {
+    const { relations, mail } = this.#parts.thread;
     for (const { other, reason, incarnation } of exits) {
       const wasKnown = this.#known.get(standIn)?.delete(idKey(other.low, other.high)) === true;
       const kind = wasKnown ? FrameKind.unlink : FrameKind.link;
       this.#tell(kind, standIn, other, exitEvent(reason, true, incarnation));
+      // The link of its next life may have been seen already, and taken for this one.
+      if (wasKnown && relations.isLinked(standIn, other))
+        mail.notices.signal(standIn.low, standIn.high, Signal.related);
     }
   }
 

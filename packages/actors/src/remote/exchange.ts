@@ -269,7 +269,7 @@ export class Exchange {
     if (this.#watches.look(index)) return;
     const standIn = this.#standIns.at(index) ?? this.#begin(index, bits);
     if (standIn === undefined) return;
-    if ((bits & RELATED) !== 0) this.#bonds.look(standIn);
+    if ((bits & RELATED) !== 0) this.#bonds.look(standIn, bits);
     if ((bits & EXITS) !== 0) this.#standIns.signal(standIn, bits & EXITS);
     if (words[block + plain.scheduled] === 0 && mail.hasMail(block)) mail.schedule(index, block);
     if (standIn.actor === undefined) this.clusterActors.routes.look(standIn);

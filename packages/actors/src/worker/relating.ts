@@ -36,7 +36,7 @@ export function link(thread: ActorThread, own: IdWords, target: ActorRef): void 
   const other = requireRef(thread, target, 'link');
   if (isSame(own, other) || thread.relations.isLinked(own, other)) return;
   made(thread, thread.relations.make(own, other, true));
-  tellStandIn(thread, other);
+  tellStandIn(thread, other, Signal.linkNews);
 }
 
 /** @throws ActorsError ACTORS_VALUE_INVALID */
@@ -44,15 +44,15 @@ export function unlink(thread: ActorThread, own: IdWords, target: ActorRef): boo
   requireOwn(thread, own);
   const other = requireRef(thread, target, 'unlink');
   const was = thread.relations.unlink(own, other);
-  tellStandIn(thread, other);
+  tellStandIn(thread, other, Signal.related);
   return was;
 }
 
 /** The control thread tells the other node (remote/bonds.ts). */
-function tellStandIn({ words, mail }: ActorThread, { low, high }: IdWords): void {
+function tellStandIn({ words, mail }: ActorThread, { low, high }: IdWords, signal: number): void {
   const block = mail.blocks + (indexOfId(low) * ActorBlock.size) / 4;
   if (Atomics.load(words, block + ActorBlock.word.owner) === CONTROL_THREAD)
-    mail.notices.signal(low, high, Signal.related);
+    mail.notices.signal(low, high, signal);
 }
 
 function made(thread: ActorThread, number: number): number {

@@ -6,6 +6,7 @@ import type { ChildPolicy, ChildSpec, SupervisorSpec } from './contract/supervis
 import { ActorsError } from './errors.js';
 import type { PlannedActor, PlannedChild, SupervisorPlan } from './protocol.js';
 import { imageOf } from './spawn.js';
+import { resolveSupervisor } from './supervisor-spec.js';
 import type { ActorThread } from './thread.js';
 import { isForOtherNode, placementOf } from './worker-threads.js';
 import type { Placement } from './worker-threads.js';
@@ -13,9 +14,11 @@ import type { Placement } from './worker-threads.js';
 /** @param takeWorker the worker of a child that names none */
 export function planSupervisor(
   thread: ActorThread,
-  spec: SupervisorSpec,
+  given: SupervisorSpec,
   takeWorker: () => number,
 ): SupervisorPlan {
+  // Any object can pass for one, and what is wrong with it would end the control thread.
+  const spec = resolveSupervisor(given);
   const { maxRestarts, withinMs, backoff, autoShutdown, strategy } = spec;
   const policy = { maxRestarts, withinMs, backoff, autoShutdown, strategy };
   if (spec.strategy === 'simpleOneForOne') {

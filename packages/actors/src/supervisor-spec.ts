@@ -83,6 +83,11 @@ export function supervisor<const C extends readonly ChildSpec[]>(
   options: GroupOptions<C>,
 ): GroupSpec<C>;
 export function supervisor(options: SupervisorOptions): SupervisorSpec {
+  return resolveSupervisor(options);
+}
+
+/** `supervisor` for any strategy. @throws ActorsError ACTORS_OPTION_INVALID */
+export function resolveSupervisor(options: SupervisorOptions): SupervisorSpec {
   for (const key of Object.keys(options)) {
     if (key !== 'children' && !Object.hasOwn(supervisorDefaults, key))
       throw invalid(`supervisor has no option ${key}`);

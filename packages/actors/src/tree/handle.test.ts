@@ -2,6 +2,7 @@
 import { seededRandom } from '@ganglion/runtime';
 import { beforeEach, expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import type { SupervisorSpec } from '../contract/supervision.js';
 import { MAX_WORKERS } from '../limits.js';
 import { CONTROL_THREAD } from '../phases.js';
 import { child, supervisor, template } from '../supervisor-spec.js';
@@ -123,4 +124,18 @@ test('ACTORS_OPTION_INVALID: what names no child is refused before it is sent', 
   ];
   expect(await settled(Promise.allSettled(calls)))
     .toMatchObject(calls.map(() => ({ reason: { code: 'ACTORS_OPTION_INVALID' } })));
+});
+
+test('a specification that `supervisor` has not made gets its defaults and checks', async () => {
+  const children = [child('a', Named, '')];
+  const tree = await settled(system.supervise('T', { children } as never as SupervisorSpec));
+  const ref = tree.ref('a', Named);
+  for (let exits = 0; exits < 2; exits += 1) {
+    system.exit(ref, 'killed');
+    await pass(20);
+  }
+  expect(ref.incarnation).toBe(3);
+  const nested = child('n', { ...supervisor({ children }), maxRestarts: NaN });
+  await expect(settled(system.supervise('U', supervisor({ children: [nested] }))))
+    .rejects.toThrow('maxRestarts is NaN');
 });

@@ -98,7 +98,8 @@ function filterGradient(
     const [windows, ...entries] = memory() as [Float32Array, ...Float32Array[]];
     const a = matrixOf(windows, 0, m, true);
     const make = (shard: number, out: Float32Array, outOffset: number): void => {
-      const [from = 0, to = 0] = op.edges.slice(shard).map((edge) => edge * perImage);
+      const from = (op.edges[shard] ?? 0) * perImage;
+      const to = (op.edges[shard + 1] ?? 0) * perImage;
       let first = from;
       do { // an empty shard has a product too, of zeros
         const k = Math.min(block, to - first);

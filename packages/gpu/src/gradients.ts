@@ -7,7 +7,7 @@ import { COPY, ONE } from './named-expressions.js';
 import { checkDtype } from './operand-check.js';
 import { operandsOf } from './operands.js';
 import type { TreeNode } from './reduction-tree.js';
-import { additionsWithin, nodeKey } from './reduction-tree.js';
+import { additionsWithin, checkShards, nodeKey } from './reduction-tree.js';
 import type { Flow, RuleContext } from './rule-operands.js';
 import { notSupported } from './rule-operands.js';
 import { areSamplesApart } from './samples.js';
@@ -70,6 +70,7 @@ export function appendGradients(
   request: GradientRequest,
 ): readonly Tensor[] {
   const { losses, of, edges = [0, 1], sum = request.edges === undefined } = request;
+  if (sum) checkShards(edges.length - 1);
   const starts = 'id' in losses ? [losses] : losses;
   const parameters = new Set(of.map(({ id }) => id));
   const summed = sum ? factorsOnly(recorded, parameters, starts) : new Set<ValueId>();

@@ -83,3 +83,15 @@ test.each<[string, Build]>([
 ])('%s refuses an option that it does not have', (name, build) => {
   expect(() => run([1, 1], [1], build)).toThrow(`${name} has no option dim`);
 });
+
+test.each([[[0]], [[0, 1, 2, 4]]])('gradients are not summed over the edges %j', (edges) => {
+  const tape = createTape();
+  const bias = tape.parameter([2]);
+  const losses = tape.add(tape.input([4, 2]), bias);
+  expect(() => tape.gradients({ losses, of: [bias], edges, sum: true })).toThrow(
+    expect.objectContaining({
+      code: 'GPU_OPTION_INVALID',
+      message: `shards ${edges.length - 1} is no power of two from 1 to 1024`,
+    }),
+  );
+});

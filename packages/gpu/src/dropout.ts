@@ -1,7 +1,7 @@
-import { checkArgument, checkOperands } from './argument-check.js';
+import { checkOperands } from './argument-check.js';
 import { GpuError } from './errors.js';
 import { element, expression } from './expression.js';
-import { checkF32, mismatch } from './operand-check.js';
+import { checkF32, checkOptions, mismatch } from './operand-check.js';
 import { formatShape } from './shape.js';
 import type { Tape, Tensor, UniformOptions } from './tensor.js';
 import { reshape } from './views.js';
@@ -18,14 +18,15 @@ export interface DropoutOptions extends UniformOptions {
  */
 export function dropout(tape: Tape, a: Tensor, draws: Tensor, options: DropoutOptions): Tensor {
   checkOperands('dropout', tape, { a, draws });
-  checkArgument('dropout: options', options, 'an object');
+  checkOptions('dropout', options, ['rate', 'seed', 'stream']);
   checkF32('dropout', a);
   const rate = dropoutRate(options.rate);
   if ((a.shape[0] ?? 1) !== draws.shape[0]) {
     mismatch(`dropout: a is ${formatShape(a.shape)} and draws is ${formatShape(draws.shape)}: ` +
       'draws has a row for each index of the first axis');
   }
-  const drawn = tape.uniform(draws, a.shape.slice(1), options);
+  const { seed, stream } = options;
+  const drawn = tape.uniform(draws, a.shape.slice(1), { seed, stream });
   const chances = a.shape.length === 0 ? reshape(tape, drawn, [], 'all') : drawn;
   const scale = 1 / (1 - rate);
   const kept = expression((x, u) => element.pick(rate, u, 0, element.multiply(x, scale)));

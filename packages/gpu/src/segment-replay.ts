@@ -275,7 +275,9 @@ function record(
   if (op.kind === 'viewGradient') return [tape.viewGradient(tensor(op.gradient), op, op.shape)];
   const bias = op.bias === undefined ? undefined : tensor(op.bias);
   if (op.kind === 'conv2d') {
-    return [tape.conv2d(tensor(op.image), tensor(op.filter), { ...op, bias })];
+    const { size, stride, padding, activation } = op;
+    const options = { size, stride, padding, bias, activation };
+    return [tape.conv2d(tensor(op.image), tensor(op.filter), options)];
   }
   const { activation, transposeB } = op;
   return [tape.matmul(tensor(op.a), tensor(op.b), { bias, activation, transposeB })];

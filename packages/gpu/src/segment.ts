@@ -2,6 +2,7 @@ import type { DType, Expression, Op, Shape, ValueId, ViewOp } from './contract.j
 import { dropoutRate } from './dropout.js';
 import { GpuError } from './errors.js';
 import { expression, readsRows } from './expression.js';
+import { checkOptions } from './operand-check.js';
 import type { Operands } from './operands.js';
 import { operandsOf } from './operands.js';
 import { checkShape, formatShape } from './shape.js';
@@ -136,7 +137,10 @@ export function recordSegment(recording: SegmentRecording): Segment {
     relu: (a) => tape.relu(a),
     normalize: (a, options) => tape.normalize(a, options),
     gather: (table, indices) => tape.gather(table, indices),
-    attention: (qkv, { heads, causal, factor }) => tape.attention(qkv, { heads, causal, factor }),
+    attention(qkv, options) {
+      checkOptions('attention in a segment', options, ['heads', 'causal', 'factor']);
+      return tape.attention(qkv, options);
+    },
     reduce: (a, how) => tape.reduce(a, how),
     cast: (a, dtype) => tape.cast(a, dtype),
     softmax: (a, options) => tape.softmax(a, options),

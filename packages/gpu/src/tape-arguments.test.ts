@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { conv2d, maxPool2d } from './convolution.js';
 import { cpu } from './cpu/cpu.js';
 import { crossEntropy } from './cross-entropy.js';
+import { dropout } from './dropout.js';
 import { createEager } from './eager.js';
 import { element, expression } from './expression.js';
 import { createTape } from './tape.js';
@@ -80,6 +81,12 @@ test.each<[string, Build]>([
   ['maxPool2d', (t, a) => maxPool2d(t, a, unknown)],
   ['crossEntropy', (t, a) => crossEntropy(t, a, a, unknown)],
   ['slice', (t, a) => slice(t, a, unknown)],
+  ['conv2d', (t, a) => t.conv2d(a, a, unknown)],
+  ['shardConv2d', (t, a) => t.shardConv2d(a, a, unknown, unknown)],
+  ['softmaxCrossEntropy', (t, a) => t.softmaxCrossEntropy(a, a, unknown).losses],
+  ['uniform', (t, a) => t.uniform(a, [1], unknown)],
+  ['dropout', (t, a) => dropout(t, a, a, unknown)],
+  ['gradients', (t) => t.gradients(unknown)[0] as Tensor],
 ])('%s refuses an option that it does not have', (name, build) => {
   expect(() => run([1, 1], [1], build)).toThrow(`${name} has no option dim`);
 });

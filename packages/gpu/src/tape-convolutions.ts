@@ -1,6 +1,6 @@
 import { checkArgument } from './argument-check.js';
 import type { Shape, Windows } from './contract.js';
-import { checkDtype, mismatch } from './operand-check.js';
+import { checkDtype, checkOptions, mismatch } from './operand-check.js';
 import type { ProgramBuilder } from './program-builder.js';
 import { checkShards } from './reduction-tree.js';
 import { checkShape } from './shape.js';
@@ -20,7 +20,7 @@ export class TapeConvolutions implements Pick<Tape, 'conv2d' | 'conv2dGradient' 
   }
 
   conv2d(image: Tensor, filter: Tensor, options: WindowProductOptions): Tensor {
-    checkArgument('conv2d: options', options, 'an object');
+    checkOptions('conv2d', options, ['size', 'stride', 'padding', 'bias', 'activation']);
     const { bias, activation = 'none' } = options;
     const { shape, depth } = this.#windowsOf('conv2d', image, options);
     const n = this.#filter('conv2d', filter, depth);
@@ -52,7 +52,7 @@ export class TapeConvolutions implements Pick<Tape, 'conv2d' | 'conv2dGradient' 
     windows: Windows,
     options: ShardOptions,
   ): Tensor {
-    checkArgument('shardConv2d: options', options, 'an object');
+    checkOptions('shardConv2d', options, ['edges', 'sum']);
     const { edges, sum = false } = options;
     checkArgument('shardConv2d: edges', edges, 'a list');
     const what = 'shardConv2d';

@@ -31,7 +31,7 @@ export class TapeRows {
     labels: Tensor,
     options: { readonly scale: number; readonly ignoreLabel?: number | undefined },
   ): { readonly losses: Tensor; readonly gradient: Tensor } {
-    checkArgument('softmaxCrossEntropy: options', options, 'an object');
+    checkOptions('softmaxCrossEntropy', options, ['scale', 'ignoreLabel']);
     const { scale, ignoreLabel } = options;
     const { shape, dtype } = this.#values.own('softmaxCrossEntropy: logits', logits);
     checkDtype('softmaxCrossEntropy: logits', dtype, 'f32');

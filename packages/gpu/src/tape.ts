@@ -246,7 +246,7 @@ class RecordingTape implements Tape {
 
   uniform(draws: Tensor, shape: Shape, options: UniformOptions): Tensor {
     checkShape(shape, 'uniform');
-    checkArgument('uniform: options', options, 'an object');
+    checkOptions('uniform', options, ['seed', 'stream']);
     const { seed, stream = 0 } = options;
     checkStream('uniform', seed, stream);
     const { shape: found, dtype } = this.#values.own('uniform: draws', draws);
@@ -326,7 +326,7 @@ class RecordingTape implements Tape {
   }
 
   gradients(request: GradientRequest): readonly Tensor[] {
-    checkArgument('gradients: request', request, 'an object');
+    checkOptions('gradients', request, ['losses', 'of', 'edges', 'sum']);
     const { losses, of, edges = [] } = request;
     checkArgument('gradients: of', of, 'a list');
     checkArgument('gradients: edges', edges, 'a list');

@@ -100,6 +100,9 @@ test.each<[string, () => unknown]>([
   ['a sum: an axis is a string, needed is a number', () => sum(t, a, ['1' as never])],
   ['pad: axis is a string, needed is a number', () =>
     pad(t, a, [{ axis: '0' as never, before: 1, after: 0 }])],
+  ['softmax: log is a string, needed is a boolean', () => t.softmax(a, { log: 'no' as never })],
+  ['attention: causal is 2, needed is a boolean', () =>
+    t.attention(qkv, { heads: 1, causal: 2 as never })],
   ['read: a is a list, needed is a tensor', () => eager.read([1] as never)],
 ])('%s', (message, call) => {
   expect(call).toThrow(expect.objectContaining({ code: 'GPU_ARGUMENT_INVALID', message }));

@@ -7,7 +7,7 @@ const isObject = (found: unknown): found is Record<string, unknown> =>
 
 type Kind =
   'a tensor' | 'a tape' | 'an expression' | 'a term' | 'a view' | 'a list' | 'a function' |
-  'an object' | 'a number';
+  'an object' | 'a number' | 'a boolean';
 
 const KINDS: Readonly<Record<Kind, (found: unknown) => boolean>> = {
   'a tensor': (found) => isObject(found) && Array.isArray(found['shape']),
@@ -19,6 +19,7 @@ const KINDS: Readonly<Record<Kind, (found: unknown) => boolean>> = {
   'a function': (found) => typeof found === 'function',
   'an object': isObject,
   'a number': (found) => typeof found === 'number',
+  'a boolean': (found) => typeof found === 'boolean',
 };
 
 /** @throws GpuError GPU_ARGUMENT_INVALID */

@@ -13,9 +13,16 @@ export function mismatch(message: string): never {
   throw new GpuError('GPU_SHAPE_MISMATCH', message);
 }
 
-/** @throws GpuError GPU_OPTION_INVALID */
+/** Options that are true or false: backends would not agree on what another value means. */
+const FLAGS = ['causal', 'centered', 'log', 'sum', 'transposeA', 'transposeB'];
+
+/** @throws GpuError GPU_OPTION_INVALID, GPU_ARGUMENT_INVALID */
 export function checkOptions(what: string, options: object, known: readonly string[]): void {
   checkArgument(`${what}: options`, options, 'an object');
+  for (const [key, value] of Object.entries(options)) {
+    if (value === undefined || !FLAGS.includes(key)) continue;
+    checkArgument(`${what}: ${key}`, value, 'a boolean');
+  }
   const unknown = Object.keys(options).find((key) => !known.includes(key));
   if (unknown === undefined) return;
   const message = `${what} has no option ${unknown}; its options are ${known.join(', ')}`;

@@ -28,6 +28,10 @@ export class DirectProducts<M extends Place> {
     this.#createRunner = createRunner;
   }
 
+  get isEmpty(): boolean {
+    return this.#kept.size === 0;
+  }
+
   /** @throws GpuError GPU_SHAPE_MISMATCH for sizes that no matrix has. */
   runnerOf(size: ProductSize): Runner<M> {
     const last = this.#last;

@@ -20,7 +20,7 @@ export interface BackendParts<Name extends string, M extends Place> {
   readonly name: Name;
   readonly info: Backend['info'];
   readonly capabilities: BackendCapabilities;
-  /** What runners use while they run; released when the backend closes. */
+  /** What runners use while they run; released with the last of them. */
   readonly scratch: Scratch<M>;
   /** Memory of so many bytes, which may be none. @throws GpuError GPU_OUT_OF_MEMORY */
   take(sizeBytes: number): Taken<M>;
@@ -47,6 +47,7 @@ export class ProgramBackend<Name extends string, M extends Place> implements Bac
   readonly #slots = new SlotTable<M>();
   readonly #owned = new Map<Slot, Taken<M>>();
   readonly #executables = new Set<Prepared<M>>();
+  readonly #products = new DirectProducts((program) => this.#parts.createRunner(program));
   #closed = false;
 
   constructor(parts: BackendParts<Name, M>) {
@@ -99,7 +100,7 @@ export class ProgramBackend<Name extends string, M extends Place> implements Bac
       runner = this.#parts.createRunner(rewritten);
       const prepared: Prepared<M> = new Prepared(rewritten, runner, {
         take: (sizeBytes) => this.#parts.take(sizeBytes),
-        forget: () => this.#executables.delete(prepared),
+        forget: () => this.#forget(prepared),
       });
       this.#executables.add(prepared);
       return prepared;
@@ -139,6 +140,11 @@ export class ProgramBackend<Name extends string, M extends Place> implements Bac
     }
   }
 
+  #forget(prepared: Prepared<M>): void {
+    this.#executables.delete(prepared);
+    if (this.#executables.size === 0 && this.#products.isEmpty) this.#parts.scratch.release();
+  }
+
   #own(taken: Taken<M>): Slot {
     try {
       const slot = this.#slots.add(taken.memory);
@@ -151,7 +157,7 @@ export class ProgramBackend<Name extends string, M extends Place> implements Bac
   }
 
   #checkedMatmul(): (call: MatmulCall) => void {
-    const products = new DirectProducts((program) => this.#parts.createRunner(program));
+    const products = this.#products;
     return (call) => {
       this.#checkOpen();
       const { m, n, k } = call;

@@ -139,9 +139,28 @@ describe('the cpu backend without native kernels', () => {
       expect.objectContaining({ code: 'GPU_OUT_OF_MEMORY' }),
     );
     backend.free(slot);
-    backend.compile(tape.program()).release();
+    backend.compile(tape.program());
     expect(allocator.allocatedBytes).toBe(SCRATCH_BYTES);
     backend.close();
     expect(allocator.allocatedBytes).toBe(0);
+  });
+
+  it('gives scratch back with the last program, unless a direct product needs it', () => {
+    const tape = createTape();
+    tape.output(tape.matmul(tape.input([64, 64]), tape.input([64, 64])));
+    const allocator = createAllocator({ arena, sizeBytes: 2 * SCRATCH_BYTES });
+    const backend = cpu()({ arenas: [arena], allocator });
+    const programs = [backend.compile(tape.program()), backend.compile(tape.program())];
+    const left = programs.map((program) => {
+      program.release();
+      return allocator.allocatedBytes;
+    });
+    expect(left).toEqual([SCRATCH_BYTES, 0]);
+    const [a, out] = [backend.allocate(4 * 64 * 64), backend.allocate(4 * 64 * 64)];
+    const call = { a, b: a, out, m: 64, n: 64, k: 64, transposeA: false, transposeB: false };
+    backend.matmul(call);
+    backend.compile(tape.program()).release();
+    expect(() => backend.matmul(call)).not.toThrow();
+    backend.close();
   });
 });

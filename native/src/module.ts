@@ -41,7 +41,8 @@ export interface CpuKernels {
    * Runs the program in the first `length` words (core/cpu/program.h).
    * @throws RangeError NATIVE_PROGRAM_MALFORMED or NATIVE_LABEL_OUT_OF_RANGE, before anything ran;
    *   for a label that the program computes, before the operation that reads it.
-   * @throws Error NATIVE_OUT_OF_MEMORY where the system refuses scratch, before anything ran.
+   * @throws Error NATIVE_OUT_OF_MEMORY where scratch is over its limit or the system refuses it,
+   *   before anything ran.
    * @throws Error NATIVE_INTERRUPTED when the thread is being terminated; what was to be written is
    *   anything then.
    */

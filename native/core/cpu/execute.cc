@@ -11,6 +11,10 @@
 namespace ganglion::cpu {
 namespace {
 
+// Of a lane. Only attention's scratch grows with its operands; this holds 250,000 tokens of a head
+// of 128 numbers.
+constexpr long long kMaxScratchBytes = 1 << 29;
+
 // The numbers that labels or indices of an operation may have, from 0; 0 for other operations.
 uint32_t labelCount(const DecodedProgram& program, const Op& op) {
   switch (op.kind) {
@@ -81,6 +85,23 @@ int64_t besideFloats(const DecodedProgram& program) {
   int64_t most = kMapScratchFloats;
   for (const Op& op : program.ops) most = std::max(most, convolutionScratch(program, op));
   return most;
+}
+
+bool reserveScratch(Engine& engine, Message* message) {
+  const int64_t floats = scratchFloats(engine.program);
+  const long long bytes = floats * static_cast<int64_t>(sizeof(float));
+  if (bytes > kMaxScratchBytes) {
+    snprintf(message->text, sizeof message->text,
+             "attention needs %lld bytes of scratch for each thread, the limit is %lld", bytes,
+             kMaxScratchBytes);
+    return false;
+  }
+  if (engine.workspace.reserve(*engine.level->kernels, floats, engine.lanes.capacity(),
+                               besideFloats(engine.program))) {
+    return true;
+  }
+  snprintf(message->text, sizeof message->text, "no memory is left for the scratch of kernels");
+  return false;
 }
 
 // Kernels would still visit each of up to 2^30 rows without an element.
@@ -190,11 +211,7 @@ Outcome run(Engine* engine, const int32_t* words, uint64_t length, Message* mess
     return Outcome::outOfMemory;
   }
   if (!checkGivenLabels(&engine->program, message)) return Outcome::badLabel;
-  if (!engine->workspace.reserve(*engine->level->kernels, scratchFloats(engine->program),
-                                 engine->lanes.capacity(), besideFloats(engine->program))) {
-    snprintf(message->text, sizeof message->text, "no memory is left for the scratch of kernels");
-    return Outcome::outOfMemory;
-  }
+  if (!reserveScratch(*engine, message)) return Outcome::outOfMemory;
   engine->lanes.begin();
   const Outcome outcome = runOps(*engine, message);
   engine->lanes.end();

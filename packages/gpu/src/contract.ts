@@ -149,7 +149,8 @@ export interface NativeKernels {
    * one call. The encoding is native/core/cpu/program.h.
    * @throws RangeError for a malformed program or a label out of range, before anything ran; for a
    * label that the program computes, before the operation that reads it.
-   * @throws Error NATIVE_OUT_OF_MEMORY where the system refuses scratch, before anything ran.
+   * @throws Error NATIVE_OUT_OF_MEMORY where scratch is over its limit or the system refuses it,
+   * before anything ran.
    */
   run(words: Int32Array, length: number): void;
 }

@@ -17,6 +17,8 @@ constexpr int64_t kBlockFloats = kWindowFloats + 16;
 // The same of products that are added to images, and most windows of a block.
 constexpr int64_t kProductFloats = 1 << 18;
 constexpr int64_t kProductsMost = 8 * kWindowRows;
+// Most numbers of each: a large filter is packed again for each block, which kWindowRows repay.
+constexpr int64_t kProductNumbers = kProductFloats / kWindowRows;
 // Numbers of a window that go through a chain at a time: products pack as many rows of a filter.
 constexpr int64_t kDepth = 512;
 // A block of the gradient by a filter that is made at a time.
@@ -29,11 +31,9 @@ int64_t windowsOf(int64_t numbers) {
 }
 static_assert(kWindowFloats / kDepth >= kWindowRows && kSumRows <= kDepth);
 
-// Windows whose products are made before they are added to an image: a filter of many columns is
-// packed again for each block, so that there are kWindowRows of them however large they are.
-int64_t productsOf(int64_t depth) {
-  const int64_t count = kProductFloats / std::max<int64_t>(depth, 1);
-  return std::clamp(count, kWindowRows, kProductsMost);
+// Windows of which up to kProductNumbers products are made before they are added to an image.
+int64_t productsOf(int64_t numbers) {
+  return std::min(kProductFloats / std::max<int64_t>(numbers, 1), kProductsMost);
 }
 
 // Calls each(part) for parts of a range of at most `size`.
@@ -98,7 +98,8 @@ Load loadConv2dGradient(const Engine& engine, const Op& op) {
   return {productWork(windows.count, windows.depth, k + 16), images.sizes[0], true};
 }
 
-// A part is some images, whose elements are sums over their windows.
+// A part is some images, whose elements are sums over their windows. The later a window, the
+// earlier its number for an element: with the last numbers first, sums keep the order of windows.
 void runConv2dGradient(Engine& engine, const Op& op, const Piece& piece) {
   const DecodedProgram& program = engine.program;
   const Value& out = operand(program, op, 2);
@@ -111,19 +112,23 @@ void runConv2dGradient(Engine& engine, const Op& op, const Piece& piece) {
   if (operand(program, op, 0).elements == 0) return;
   float* products = engine.workspace.beside(piece.lane);
   MatmulTask task = productFor(engine, piece);
-  task.b = operand(program, op, 1).f32();
   task.out = products;
-  task.n = task.strideOut = windows.depth;
   task.k = task.strideA = task.strideB = operand(program, op, 0).columns();
   task.transposeB = true;
-  eachPart(own, productsOf(windows.depth), [&](Range part) {
+  for (int64_t end = windows.depth; end > 0; end -= kProductNumbers) {
+    const Range numbers{std::max<int64_t>(end - kProductNumbers, 0), end};
+    task.b = operand(program, op, 1).f32() + numbers.from * task.k;
+    task.n = task.strideOut = numbers.size();
+    eachPart(own, productsOf(numbers.size()), [&](Range part) {
+      if (engine.lanes.stopped(piece.lane)) return;
+      task.a = operand(program, op, 0).f32() + part.from * task.k;
+      task.m = part.size();
+      task.reuse = part.from > own.from ? Reuse::again : Reuse::first;
+      engine.level->kernels->matmul(task);
+      addWindows(windows, products, part, numbers, out.f32());
+    });
     if (engine.lanes.stopped(piece.lane)) return;
-    task.a = operand(program, op, 0).f32() + part.from * task.k;
-    task.m = part.size();
-    task.reuse = part.from > own.from ? Reuse::again : Reuse::first;
-    engine.level->kernels->matmul(task);
-    addWindows(windows, products, part, out.f32());
-  });
+  }
 }
 
 // The gradient by a filter, a block of it at a time.
@@ -226,11 +231,8 @@ int64_t convolutionScratch(const DecodedProgram& program, const Op& op) {
   switch (op.kind) {
     case OpKind::conv2d:
       return kBlockFloats;
-    case OpKind::conv2dGradient: {
-      if (operand(program, op, 0).elements == 0) return 0;
-      const ImageWindows windows(op.windows, operand(program, op, 2));
-      return std::min(windows.count, productsOf(windows.depth)) * windows.depth;
-    }
+    case OpKind::conv2dGradient:
+      return kProductFloats;
     case OpKind::shardConv2d: {
       const Value& out = operand(program, op, 2);
       if (op.flags == 0 || out.elements == 0) return kBlockFloats;

@@ -184,6 +184,7 @@ int main() {
   checkCase({2, 9, 1, 1, 5, {{3, 1}, {1, 1}, {0, 0}}, {0, 1, 2}});      // rows of one element
   checkCase({2, 4, 4, 67, 9, {{3, 3}, {1, 1}, {1, 1}}, {0, 1, 2}});     // 603 numbers of a window
   checkCase({1, 3, 3, 130, 3, {{3, 3}, {1, 1}, {1, 1}}, {0, 1}});       // 1170, packed again
+  checkCase({2, 4, 7, 1214, 2, {{3, 3}, {1, 1}, {1, 1}}, {0, 2}});      // 10926, added in 3 parts
   checkCase({4, 52, 51, 1, 2, {{3, 3}, {1, 1}, {1, 1}}, {0, 1, 2, 3, 4}});  // several blocks
   checkCase({8, 4, 3, 2, 401, {{2, 2}, {1, 1}, {0, 1}}, {0, 1, 2, 3, 4, 5, 6, 7, 8}});
   CHECK(Workspace::liveBytes() == 0);

@@ -154,11 +154,12 @@ void gatherWindows(const ImageWindows& windows, const float* images, Range part,
   }
 }
 
-void addWindows(const ImageWindows& windows, const float* from, Range part, float* images) {
+void addWindows(const ImageWindows& windows, const float* from, Range part, Range numbers,
+                float* images) {
   Cursor at(windows, part.from);
-  for (int64_t window = part.from; window < part.to; window++, at.skip(1), from += windows.depth) {
-    eachRun(at, {0, windows.depth}, [=](int64_t element, int64_t number, int64_t length) {
-      addRun(from + number, length, images + element);
+  for (int64_t window = part.from; window < part.to; window++, at.skip(1), from += numbers.size()) {
+    eachRun(at, numbers, [=](int64_t element, int64_t number, int64_t length) {
+      addRun(from + (number - numbers.from), length, images + element);
     });
   }
 }

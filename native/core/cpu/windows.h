@@ -26,7 +26,8 @@ struct ImageWindows {
 void gatherWindows(const ImageWindows& windows, const float* images, Range part, Range numbers,
                    float* to);
 
-// Adds from(part, depth) to the images, window after window, each number where its window has it.
-void addWindows(const ImageWindows& windows, const float* from, Range part, float* images);
+// Adds from(part, numbers) to the images, window after window, each number where its window has it.
+void addWindows(const ImageWindows& windows, const float* from, Range part, Range numbers,
+                float* images);
 
 }  // namespace ganglion::cpu

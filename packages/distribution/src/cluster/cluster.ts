@@ -66,8 +66,8 @@ export interface Cluster {
   readonly ended: Promise<Error | undefined>;
   /**
    * Stops without leaving: the others take this for a silence. A restart in time comes back as the
-   * same member under another number. Its places in line for leases are given up first, which
-   * takes half a second at most. Stopping twice is allowed.
+   * same member under another number. Its places in line for leases are given up first, and
+   * releases under way are finished, which takes half a second at most. Stopping twice is allowed.
    */
   stop(): Promise<void>;
 }

@@ -7,6 +7,8 @@
  * FAREWELL-2: it waits for no lease any more, and takes none that is on its way to it. The next in
  *   line would else wait for that lease's end.
  * FAREWELL-3: so it is with a node that stops without leaving, if that is decided in WITHDRAW_MS.
+ * FAREWELL-4: a release that is under way takes effect with that decision. A node that holds a
+ *   lease waits for one too: the lease may have come so late that its release is yet to be called.
  */
 import type { Timer } from '@ganglion/runtime/contract';
 import type { ClusterNodeParts } from './node-parts.js';
@@ -43,7 +45,7 @@ export class Farewell {
     });
   }
 
-  /** See FAREWELL-3. Undefined if it waits for no lease. */
+  /** See FAREWELL-3. Undefined if it has nothing to do with leases. */
   withdraw(): Promise<void> | undefined {
     const { withdraw, options: { timers } } = this.#parts;
     const decided = withdraw();

@@ -78,6 +78,36 @@ it.each([0, 1])('FAREWELL-3: a lease passes over node %i, which waited and stops
   await machines.pass(wanted, 1_000);
 });
 
+it('FAREWELL-4: a leader that writes its log stops with a release under way', async () => {
+  const { machines, nodes: [a, b] } = await started(['a', 'b', 'c']);
+  const held = await machines.pass(a.consensus.lease('desk'));
+  const written = a.consensus.propose(Uint8Array.of(1));
+  await machines.time.run(0);
+  await machines.pass(Promise.allSettled([written, held.release(), a.stop()]));
+  expect((await machines.pass(b.consensus.lease('desk'), 3_000)).isHeld()).toBe(true);
+});
+
+it('FAREWELL-4: a lease is released just after its node has begun to stop', async () => {
+  const { machines, nodes: [a, b] } = await started(['a', 'b', 'c']);
+  const held = await machines.pass(b.consensus.lease('desk'));
+  const stopped = b.stop();
+  await machines.time.run(0);
+  await machines.pass(Promise.allSettled([stopped, held.release()]));
+  expect((await machines.pass(a.consensus.lease('desk'), 3_000)).isHeld()).toBe(true);
+});
+
+it('FAREWELL-3: a second stop waits as the first does', async () => {
+  const { machines, nodes: [a, b] } = await started(['a', 'b', 'c']);
+  const held = await machines.pass(b.consensus.lease('desk'));
+  const waited = a.consensus.lease('desk');
+  await machines.time.run(100);
+  const written = a.consensus.propose(Uint8Array.of(1));
+  await machines.time.run(0);
+  await machines.pass(Promise.allSettled([waited, written, a.stop(), a.stop()]));
+  await machines.pass(held.release());
+  expect((await machines.pass(b.consensus.lease('desk'), 3_000)).isHeld()).toBe(true);
+});
+
 it('FAREWELL-3: who waits for a lease stops within a second without a majority', async () => {
   const { machines, nodes: [a, b, c] } = await started(['a', 'b', 'c']);
   await machines.pass(a.consensus.lease('desk'));

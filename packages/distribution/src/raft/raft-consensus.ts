@@ -141,10 +141,10 @@ export class RaftConsensus implements Consensus {
     return this.#held.lease(name, epoch, () => this.#submit({ kind: 'release', name, epoch }));
   }
 
-  /** Before a stop: rejects calls of `lease`. If some waited, resolves when the group knows. */
+  /** Before a stop: rejects calls of `lease`. If it had any, resolves when the group knows. */
   withdraw(): Promise<unknown> | undefined {
     this.#withdrawn = new DistributionError('DISTRIBUTION_STOPPED', 'this node leaves or stops');
-    if (!this.#submissions.hasClaims) return undefined;
+    if (this.#held.size === 0 && !this.#submissions.concernsLeases) return undefined;
     this.#submissions.endClaims(this.#withdrawn);
     return this.#submit({ kind: 'withdraw', kept: this.#held.epochs }).catch(() => undefined);
   }

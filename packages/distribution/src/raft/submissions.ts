@@ -78,6 +78,11 @@ export class Submissions {
     return false;
   }
 
+  /** Whether it asks for a lease, renews one or gives one up. */
+  get concernsLeases(): boolean {
+    return this.issued.some(({ kind }) => kind !== 'commands');
+  }
+
   /** Whether anything has not taken effect, as far as this member has read the log. */
   get isWaiting(): boolean {
     if (this.#batch !== undefined) return true;

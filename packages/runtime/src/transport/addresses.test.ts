@@ -13,6 +13,14 @@ it.each([
   expect(() => parseUnixPath(address)).toThrow(`"${shown}" is not unix:/path`);
 });
 
+it('a line of a secret file that is taken for an address is not shown', () => {
+  const secret = 'c2VjcmV0IG9mIHRoZSBzaG9w/+8=';
+  const shown = 'a text of 28 characters, which may be a secret,';
+  expect(() => parseHostPort(secret, 'tcp')).toThrow(`${shown} is not tcp://host:port`);
+  expect(() => parseUnixPath(secret)).toThrow(`${shown} is not unix:/path`);
+  expect(() => parseHostPort('node-a.shop.internal', 'tcp')).toThrow('node-a.shop.internal is not');
+});
+
 it('the path of a socket may have an @', () => {
   expect(withoutLogin('unix:/run/node@1')).toBe('unix:/run/node@1');
   expect(parseUnixPath('unix:/run/node@1')).toEqual({ path: '/run/node@1' });

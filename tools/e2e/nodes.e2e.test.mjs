@@ -122,6 +122,13 @@ test('a node on port 0 says the port it got, and others reach it there', LONG, a
   await b.waitForOutput('stdout', 'in the book: a, b\n');
 });
 
+test('a node whose script leaves the cluster ends with status 0', LONG, async () => {
+  place = makeFolder();
+  writeFileSync(place.path('job.mjs'), 'export const start = (system) => system.leave();');
+  const { ended } = launch('a', 'tcp://127.0.0.1:0', place.path('job.mjs'), '--found');
+  expect(await ended).toMatchObject({ status: 0, stderr: '' });
+});
+
 test('ACTORS-T1: a busy main thread and a computing worker delay no heartbeat', LONG, async () => {
   place = makeFolder();
   const [first, second] = await freeAddresses(2);

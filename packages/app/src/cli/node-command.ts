@@ -50,9 +50,14 @@ function interrupted(signal: AbortSignal): Promise<void> {
   });
 }
 
+/** A system that runs keeps the process: this resolves only if the script has stopped it. */
+function idle(): Promise<'idle'> {
+  return new Promise((resolve) => void process.once('beforeExit', () => resolve('idle')));
+}
+
 /**
- * Starts a node and keeps it until it is interrupted; then it leaves the cluster, or, if nobody can
- * decide that, ends without.
+ * Starts a node and keeps it until its script stops it, or until it is interrupted; then it leaves
+ * the cluster, or, if nobody can decide that, ends without.
  */
 export async function runNode(
   { script, options }: NodeArguments,
@@ -69,12 +74,12 @@ export async function runNode(
   const { id, cluster, seeds = [] } = options;
   if (seeds.length > 0) terminal.labelled('joining', `cluster ${cluster} at ${seeds.join(', ')}`);
   const system = await createNode({ ...options, system: { ...options.system, onEvent } });
-  const stop = interrupted(end.signal);
+  const stop = Promise.race([interrupted(end.signal), idle()]);
   terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
   if (system.nodes().length < 2) terminal.labelled('cluster', TOO_FEW, 'yellow');
   try {
     await Promise.race([start?.(system, id), stop]);
-    await stop;
+    if (await stop === 'idle') return;
     end.signal.throwIfAborted();
     await system.leave();
     terminal.labelled('left', `node ${id} has left the cluster`);

@@ -59,3 +59,13 @@ test.each<readonly [string, (relations: Relations) => void]>([
   take(far);
   expect(own.isLinked(hub, late)).toBe(true);
 });
+
+test('BOND-5: links are new once, and again after a sweep, which may free the last seen', () => {
+  const [own, far] = linked();
+  expect(own.newlyLinkedTo(hub)).toHaveLength(SPOKES);
+  far.make(late, hub, true);
+  expect([own.newlyLinkedTo(hub), own.newlyLinkedTo(hub)]).toEqual([[late], []]);
+  own.unlink(hub, spokes[0]);
+  own.sweep(hub);
+  expect(own.newlyLinkedTo(hub)).toHaveLength(SPOKES);
+});

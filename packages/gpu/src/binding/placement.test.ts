@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Op, Program, ValueSpec } from '../contract.js';
+import { Draws } from '../testing/draws.js';
 import { addOp, reluOp } from '../testing/operations.js';
 import { placeTemporaries } from './placement.js';
 
@@ -57,4 +58,24 @@ test('PLACEMENT-2: places are multiples of 64 bytes, and a value of no elements 
 test('a program without temporaries takes nothing', () => {
   const program: Program = { values: [INPUT, OUTPUT], ops: [relu(0, 1)] };
   expect(placeTemporaries(program)).toEqual({ sizeBytes: 0, offsets: new Map() });
+});
+
+test('PLACEMENT-1: of random programs each temporary has the lowest place that is free', () => {
+  for (let seed = 0; seed < 100; seed += 1) {
+    const draws = new Draws(seed);
+    const lines = Array.from({ length: 60 }, () => draws.below(5));
+    // Operation `at` writes value `at + 1`; places are counted in lines of 64 bytes.
+    const reads = lines.map((_, at) => [draws.below(at + 1), Math.max(0, at - draws.below(3))]);
+    const ops = reads.map(([a = 0, b = 0], at) => addOp(a, b, at + 1));
+    const values = [INPUT, ...lines.map((count) => temporary(16 * count))];
+    const lastRead: number[] = Array(240).fill(-1);
+    const expected = lines.map((count, at) => {
+      const start = lastRead.findIndex((_, line) =>
+        lastRead.slice(line, line + count).every((last) => last < at));
+      const last = Math.max(at, reads.findLastIndex((ids) => ids.includes(at + 1)));
+      lastRead.fill(last, start, start + count);
+      return 64 * start;
+    });
+    expect([...placeTemporaries({ values, ops }).offsets.values()]).toEqual(expected);
+  }
 });

@@ -17,50 +17,71 @@ export interface Placement {
   readonly offsets: ReadonlyMap<ValueId, number>;
 }
 
-interface Interval {
-  readonly from: number;
-  readonly to: number;
-  readonly start: number;
-  readonly end: number;
+/** Bytes [start, end). */
+interface Range {
+  start: number;
+  end: number;
 }
 
 const ALIGNMENT = 64;
 
-/** @param program validated. */
+/**
+ * First fit, in the order of the operations.
+ * @param program validated.
+ */
 export function placeTemporaries(program: Program): Placement {
-  const lastUse = new Map<ValueId, number>();
-  program.ops.forEach((op, index) => {
-    const { reads, writes } = operandsOf(op);
-    const isFused = op.kind === 'matmul' && program.values[op.a]?.dtype === 'f32' &&
-      program.ops[index + 1]?.kind === 'map';
-    for (const id of [...reads, ...writes]) {
-      lastUse.set(program.values[id]?.part?.of ?? id, isFused ? index + 1 : index);
-    }
-  });
+  const lastUse = lastUses(program);
   const offsets = new Map<ValueId, number>();
-  const placed: Interval[] = [];
+  const gaps: Range[] = [{ start: 0, end: Infinity }];
+  const freedAfter = program.ops.map((): Range[] => []);
   let sizeBytes = 0;
   program.ops.forEach((op, index) => {
     for (const id of operandsOf(op).writes) {
       const value = program.values[id];
       if (value?.role !== 'temporary') continue;
       const bytes = Math.ceil(byteLength(value.shape, value.dtype) / ALIGNMENT) * ALIGNMENT;
-      const start = lowestGap(placed.filter(({ to }) => to >= index), bytes);
+      const start = bytes === 0 ? 0 : take(gaps, bytes);
       const end = start + bytes;
-      placed.push({ from: index, to: lastUse.get(id) ?? index, start, end });
+      if (bytes > 0) freedAfter[lastUse.get(id) ?? index]?.push({ start, end });
       offsets.set(id, start);
       sizeBytes = Math.max(sizeBytes, end);
     }
+    for (const range of freedAfter[index] ?? []) release(gaps, range);
   });
   return { sizeBytes, offsets };
 }
 
-/** First fit between the live intervals. */
-function lowestGap(live: readonly Interval[], bytes: number): number {
-  let start = 0;
-  for (const interval of live.toSorted((a, b) => a.start - b.start)) {
-    if (interval.start - start >= bytes) return start;
-    start = Math.max(start, interval.end);
-  }
+/** For every value that is no part, the index of the last operation that it must last through. */
+function lastUses({ ops, values }: Program): ReadonlyMap<ValueId, number> {
+  const lastUse = new Map<ValueId, number>();
+  ops.forEach((op, index) => {
+    const { reads, writes } = operandsOf(op);
+    const isFused = op.kind === 'matmul' && values[op.a]?.dtype === 'f32' &&
+      ops[index + 1]?.kind === 'map';
+    for (const id of [...reads, ...writes]) {
+      lastUse.set(values[id]?.part?.of ?? id, isFused ? index + 1 : index);
+    }
+  });
+  return lastUse;
+}
+
+/** @param gaps ascending, none empty, no two touching, the last without an end; they stay so. */
+function take(gaps: Range[], bytes: number): number {
+  const at = gaps.findIndex(({ start, end }) => end - start >= bytes);
+  const gap = gaps[at] as Range; // the last fits
+  const { start } = gap;
+  gap.start += bytes;
+  if (gap.start === gap.end) gaps.splice(at, 1);
   return start;
+}
+
+function release(gaps: Range[], range: Range): void {
+  const at = gaps.findIndex(({ start }) => start >= range.end);
+  const after = gaps[at] as Range; // the last is behind all that was taken
+  if (after.start === range.end) after.start = range.start;
+  else gaps.splice(at, 0, range);
+  const [before, gap] = [gaps[at - 1], gaps[at] as Range]; // just written
+  if (before?.end !== gap.start) return;
+  before.end = gap.end;
+  gaps.splice(at, 1);
 }

@@ -1,8 +1,10 @@
 import type { Op, Shape, ValueId, ValueSpec } from './contract.js';
-import type { Defined, Span } from './defined-gradient.js';
+import type { Defined } from './defined-gradient.js';
 import { undoDefined } from './defined-gradient.js';
 import { GpuError } from './errors.js';
 import { Rule } from './gradient-rule.js';
+import type { Checkpoint, Group } from './groups.js';
+import { definedAt, definedIn, spanAt } from './groups.js';
 import { COPY, ONE } from './named-expressions.js';
 import { checkDtype } from './operand-check.js';
 import { operandsOf } from './operands.js';
@@ -47,22 +49,6 @@ export interface Recorded {
   readonly groups: readonly Group[];
 }
 
-/** Operations [from, to) of a tape that are undone together; others read `result` alone. */
-export type Group = Defined | Checkpoint;
-
-/** Operations that are recorded again before they are undone, so that nothing waits for that. */
-export interface Checkpoint extends Span {
-  /** @throws GpuError GPU_PROGRAM_INVALID if they are not the same. */
-  readonly again: () => Tensor;
-  /** Operations of users among them, which are no groups until they are recorded again. */
-  readonly defined: readonly Defined[];
-}
-
-/** Operations of users that are within no other such, in checkpoints or not. */
-export function definedIn(groups: readonly Group[]): readonly Defined[] {
-  return groups.flatMap((group) => ('again' in group ? group.defined : [group]));
-}
-
 /** @returns one tensor for each parameter of the request, in its order. */
 export function appendGradients(
   tape: Tape,
@@ -90,6 +76,8 @@ interface Walk extends RuleContext {
   readonly active: Set<ValueId>;
   /** Gradients that have flowed, by value. */
   readonly found: Map<ValueId, Tensor>;
+  /** Index of the operation that writes a value. */
+  readonly writers: Map<ValueId, number>;
 }
 
 function walkOf(
@@ -108,13 +96,13 @@ function walkOf(
   };
   const context = { ...given, tensorOf, isOfBatch, active: new Set(parameters), shards };
   const flow: Flow = (id, gradient) => { flowInto(walk, id, gradient); };
-  const walk: Walk = { ...context, flow, recorded, ofBatch, found };
+  const walk: Walk = { ...context, flow, recorded, ofBatch, found, writers: new Map() };
   return walk;
 }
 
 /** The gradient of what gradients start at: ones. */
 function start(walk: Walk, value: Tensor, isAsked: boolean): void {
-  const { tape, recorded, active, shards, isOfBatch, flow } = walk;
+  const { tape, recorded, active, writers, shards, isOfBatch, flow } = walk;
   const { ops, groups, partOf, tensorOf, isConstant } = recorded;
   const { id, dtype } = value;
   checkDtype('gradients: losses', dtype, 'f32');
@@ -125,8 +113,8 @@ function start(walk: Walk, value: Tensor, isAsked: boolean): void {
       `${id} depends on parameters alone: add it to one of the batch`;
     throw new GpuError('GPU_NOT_SUPPORTED', message);
   }
-  const at = ops.findIndex((op) => operandsOf(op).writes.includes(whole));
-  const around = groups.find(({ from, to }) => from <= at && at < to);
+  const at = writers.get(whole) ?? -1;
+  const around = spanAt(groups, at);
   if (around !== undefined && around.result.id !== whole) {
     notSupported(around.name, 'losses inside it');
   }
@@ -198,7 +186,7 @@ function deliver(walk: Walk, { id, shape }: Tensor, sum: boolean): Tensor {
 function undoBetween(walk: Walk, from: number, to: number): void {
   const { recorded, found, active } = walk;
   for (let index = to - 1; index >= from; index -= 1) {
-    const group = recorded.groups.find((span) => span.from <= index && index < span.to);
+    const group = spanAt(recorded.groups, index);
     if (group !== undefined) {
       checkInside(group, recorded.ops, found);
       const upstream = found.get(group.result.id);
@@ -272,9 +260,9 @@ function checkInside(
 }
 
 /** Adds to `active` what the operations [from, to) compute of it, and to `ofBatch` likewise. */
-function spread({ recorded, active, ofBatch, isOfBatch }: Walk, from: number, to: number): void {
+function spread(walk: Walk, from: number, to: number): void {
+  const { recorded, active, ofBatch, writers, isOfBatch } = walk;
   const { ops, partOf, isConstant, groups } = recorded;
-  const defined = definedIn(groups);
   const add = (id: ValueId): void => {
     if (!isConstant(id)) active.add(id);
   };
@@ -285,13 +273,13 @@ function spread({ recorded, active, ofBatch, isOfBatch }: Walk, from: number, to
   for (let index = from; index < to; index += 1) {
     const op = ops[index] as Op; // in range
     const { reads, writes } = operandsOf(op);
+    for (const id of writes) writers.set(id, index);
     if (readsActive(reads)) writes.forEach(add);
     if (reads.some(isOfBatch)) for (const id of writes) ofBatch.add(id);
     // What an operation of users detaches is its own matter.
-    for (const group of defined) {
-      if (group.to !== index + 1) continue;
-      if (readsActive(group.inputs.map(({ id }) => id))) active.add(group.result.id);
-    }
+    const group = definedAt(groups, index);
+    if (group?.to !== index + 1) continue;
+    if (readsActive(group.inputs.map(({ id }) => id))) active.add(group.result.id);
   }
 }
 
@@ -302,8 +290,7 @@ function factorsOnly(
   starts: readonly Tensor[],
 ): ReadonlySet<ValueId> {
   const defined = definedIn(groups);
-  const ops = all.filter((_, index) =>
-    !defined.some(({ from, to }) => from <= index && index < to));
+  const ops = all.filter((_, index) => spanAt(defined, index) === undefined);
   const reads = [
     ...ops.flatMap((op) => operandsOf(op).reads),
     ...defined.flatMap(({ inputs }) => inputs.map(({ id }) => id)),
@@ -313,8 +300,9 @@ function factorsOnly(
     if (op.kind === 'conv2d') return [op.filter];
     return op.kind === 'matmul' && !op.transposeA ? [op.b] : [];
   });
-  return new Set(factors.filter((id) =>
-    parameters.has(id) && reads.filter((read) => read === id).length === 1));
+  const readers = new Map<ValueId, number>();
+  for (const id of reads) readers.set(id, (readers.get(id) ?? 0) + 1);
+  return new Set(factors.filter((id) => parameters.has(id) && readers.get(id) === 1));
 }
 
 /** The sum of a gradient (S, …shape) over the shards of `node`. */

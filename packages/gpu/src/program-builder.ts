@@ -8,6 +8,8 @@ import { validateProgram } from './validate.js';
 export class ProgramBuilder {
   readonly #values: ValueSpec[] = [];
   readonly #ops: Op[] = [];
+  /** By the value that they are parts of. */
+  readonly #parts = new Map<ValueId, ValueId[]>();
 
   get ops(): readonly Op[] {
     return this.#ops;
@@ -24,7 +26,11 @@ export class ProgramBuilder {
   /** A value that is elements of `of` from `offset` on; it follows when `of` becomes an output. */
   part(of: ValueId, offset: number, shape: Shape): ValueId {
     const { dtype, role } = this.spec(of);
-    return this.#values.push({ shape: [...shape], dtype, role, part: { of, offset } }) - 1;
+    const id = this.#values.push({ shape: [...shape], dtype, role, part: { of, offset } }) - 1;
+    const parts = this.#parts.get(of) ?? [];
+    parts.push(id);
+    this.#parts.set(of, parts);
+    return id;
   }
 
   push(op: Op): void {
@@ -47,10 +53,9 @@ export class ProgramBuilder {
       const what = spec.part === undefined ? unwritten : 'a part';
       throw new GpuError('GPU_PROGRAM_INVALID', `value ${id} is ${what}, it cannot be an output`);
     }
-    this.#values.forEach((value, other) => {
-      if (other !== id && value.part?.of !== id) return;
-      this.#values[other] = { ...value, role: 'output' };
-    });
+    for (const each of [id, ...this.#parts.get(id) ?? []]) {
+      this.#values[each] = { ...this.spec(each), role: 'output' };
+    }
   }
 
   /** What was recorded so far, validated against the whole contract. */

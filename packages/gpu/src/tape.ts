@@ -4,8 +4,9 @@ import { checkSame } from './checkpoint.js';
 import type { DType, Expression, Program, Shape, ValueId } from './contract.js';
 import type { Span } from './defined-gradient.js';
 import { GpuError } from './errors.js';
-import type { Group } from './gradients.js';
-import { appendGradients, definedIn } from './gradients.js';
+import { appendGradients } from './gradients.js';
+import type { Group } from './groups.js';
+import { definedIn } from './groups.js';
 import { ACTIVATIONS, ADD, RELU } from './named-expressions.js';
 import { readsRows, rowNumbers } from './expression.js';
 import { operandsOf } from './operands.js';
@@ -309,8 +310,8 @@ class RecordingTape implements Tape {
       const message = `${name}: its result is of none of the operations it recorded`;
       throw new GpuError('GPU_PROGRAM_INVALID', message);
     }
-    const first = this.#groups.findIndex((earlier) => earlier.from >= from);
-    const within = first < 0 ? [] : this.#groups.splice(first);
+    const first = this.#groups.findLastIndex((earlier) => earlier.from < from) + 1;
+    const within = this.#groups.splice(first);
     return [{ name, result, from, to: from + own.length }, within];
   }
 

@@ -1,6 +1,8 @@
 /** What is written on the command line: one sentence for whatever is wrong with it. */
 import { parseArgs } from 'node:util';
 
+import { withoutLogin } from '@ganglion/runtime';
+
 import { AppError } from '../errors.js';
 
 /** The options of a command: those of type `string` take a value. */
@@ -40,7 +42,7 @@ export class Flags<Kinds extends FlagKinds> {
     const isText = kinds[name]?.type === 'string';
     if (isText && (value === undefined || value === '')) throw usage(`--${name} needs a value`);
     if (!isText && value !== undefined) {
-      throw usage(`--${name} takes no value, it was given ${value}`);
+      throw usage(`--${name} takes no value, it was given ${withoutLogin(value)}`);
     }
     this.#texts.set(name, value ?? '');
   }
@@ -59,6 +61,6 @@ export class Flags<Kinds extends FlagKinds> {
     if (text === undefined) return undefined;
     const value = Number(text);
     if (/^\d{1,15}$/.test(text) && value >= 1 && value <= max) return value;
-    throw usage(`--${name} is "${text}", it must be an integer from 1 to ${max}`);
+    throw usage(`--${name} is "${withoutLogin(text)}", it must be an integer from 1 to ${max}`);
   }
 }

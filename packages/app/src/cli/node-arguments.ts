@@ -89,6 +89,16 @@ function requireNoLogin(name: string, addresses = ''): void {
   throw usage(`--${name} is ${shown}, and an address takes no user or password`);
 }
 
+function scriptOf(given: readonly string[]): string | undefined {
+  const address = given.find((text) => /^(tcp|wss?|https?):\/\/|^unix:|:\d+$/.test(text));
+  if (address !== undefined) {
+    throw usage(`${withoutLogin(address)} is no script; an address follows --listen or --join`);
+  }
+  const [script, other] = given;
+  if (other !== undefined) throw usage(`node takes one script, there is also ${other}`);
+  return script;
+}
+
 /** @throws AppError APP_USAGE naming the option, its value and the limit */
 export function parseNodeArguments(args: readonly string[]): NodeArguments {
   const line = new Flags(OPTIONS, args);
@@ -102,8 +112,7 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
   const isFounder = line.has('found') || file.has('found');
   const expect = integer('expect', SEEKERS_MAX);
   if (isFounder && expect !== undefined) throw usage('--found and --expect were both given');
-  const [, script, ...rest] = line.positionals;
-  if (rest.length > 0) throw usage(`node takes one script, there is also ${rest[0]}`);
+  const script = scriptOf(line.positionals.slice(1));
   const help = line.has('help');
   const id = text('id') ?? '';
   if (id === '' && !help) throw usage('node needs --id, a name of its own in the cluster');

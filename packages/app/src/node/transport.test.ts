@@ -67,6 +67,21 @@ it.each(['listen', 'public', 'join', 'dns', 'etcd'])('a password in --%s is not 
 });
 
 it.each([
+  ['tcp://ada:hunter2@a:1', 'tcp://…@a:1 is no script; an address follows --listen or --join'],
+  ['ada:hunter2@a:1', '…@a:1 is no script'],
+  ['--found=tcp://ada:hunter2@a:1', '--found takes no value, it was given tcp://…@a:1'],
+  ['--expect=tcp://ada:hunter2@a:1', '--expect is "tcp://…@a:1", it must be'],
+  ['--join=tcp://a:1?password=hunter2', '--join is tcp://a:1?…, and an address takes no user'],
+])('nor is that of %s', (argument, message) => {
+  expect(() => parseNodeArguments(['node', '--id=a', argument])).toThrow(message);
+});
+
+it('a script may lie in a package with an @', () => {
+  const { script } = parseNodeArguments(['node', '--id=a', '/node_modules/@shop/start.js']);
+  expect(script).toBe('/node_modules/@shop/start.js');
+});
+
+it.each([
   { listen: 'tcp://ada:hunter2@127.0.0.1:1' },
   { listen: 'udp://ada:hunter2@127.0.0.1:1' },
   { publicAddress: 'ws://ada:hunter2@127.0.0.1:1' },

@@ -18,6 +18,7 @@ it.each<[object, string]>([
   [{ endpoints: ['127.0.0.1:2379'] }, 'endpoint 127.0.0.1:2379 is none: write http://HOST:PORT'],
   [{ endpoints: ['https://root:hun/ter@x'] }, 'endpoint https://…@x is none'],
   [{ endpoints: ['https://:hunter2@x'] }, 'endpoint https://…@x is none'],
+  [{ endpoints: ['http://x?password=hunter2'] }, 'endpoint http://x?… is none'],
   [{ endpoints: ['ws://x'] }, 'endpoint ws://x is none'],
   [{ endpoints: ['http://x/v3'] }, 'endpoint http://x/v3 is none'],
   [{ prefix: '' }, 'prefix has 0 characters, must have 1 to 1024'],

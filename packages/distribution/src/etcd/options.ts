@@ -102,8 +102,8 @@ const PARTS = [
 
 function requireEndpoint(endpoint: string): void {
   if (URL.canParse(endpoint)) {
-    const { protocol, pathname, username, password } = new URL(endpoint);
-    if (/^https?:$/.test(protocol) && pathname === '/' && username + password === '') return;
+    const { protocol, href, origin } = new URL(endpoint);
+    if (/^https?:$/.test(protocol) && href === `${origin}/`) return;
   }
   const shown = withoutLogin(endpoint);
   const message = `endpoint ${shown} is none: write http://HOST:PORT or https://HOST:PORT`;

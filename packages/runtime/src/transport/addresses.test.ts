@@ -8,6 +8,9 @@ it.each([
   ['ada:hunter2@host:1', '…@host:1'],
   ['unix:/x,tcp://ada:hunter2@host:1', '…@host:1'],
   ['unix://ada:hunter2@host/x', 'unix://…@host/x'],
+  ['tcp://host:1?password=hunter2', 'tcp://host:1?…'],
+  ['tcp://host:1?password=hun@ter2', 'tcp://…'],
+  ['tcp://ada:hun?ter2@host:1', 'tcp://…'],
 ])('%j is refused as %s', (address, shown) => {
   expect(() => parseHostPort(address, 'tcp')).toThrow(`${shown} is not tcp://host:port`);
   expect(() => parseUnixPath(address)).toThrow(`"${shown}" is not unix:/path`);

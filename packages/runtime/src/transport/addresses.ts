@@ -19,10 +19,16 @@ function refuseSecret(address: string, form: string): void {
   throw malformed(`a text of ${address.length} characters, which may be a secret, is not ${form}`);
 }
 
-/** An address as people may see it. No transport takes a user or password, but one may be given. */
+/**
+ * An address as people may see it. No transport takes a user or password, but one may be given,
+ * before an `@` or behind a `?`.
+ */
 export function withoutLogin(address: string): string {
   const isPath = address.startsWith('unix:/') && !address.includes('://');
-  return isPath ? address : address.replace(/^(\w+:\/\/)?.*@/s, '$1…@');
+  if (isPath) return address;
+  // With a ? before an @, either side may be the password.
+  if (/\?.*@/s.test(address)) return address.replace(/^(\w+:\/\/)?.*/s, '$1…');
+  return address.replace(/^(\w+:\/\/)?.*@/s, '$1…@').replace(/\?.+/s, '?…');
 }
 
 /**

@@ -109,7 +109,7 @@ class ThreadEnd implements BlockHeapThread {
   }
 
   allocate(sizeBytes: number): number {
-    if (!(sizeBytes >= 0) || sizeBytes > BLOCK_BYTES_MAX) return 0;
+    if (sizeBytes >>> 0 !== sizeBytes || sizeBytes > BLOCK_BYTES_MAX) return 0;
     this.#drain();
     const wanted = classOf(sizeBytes);
     const words = this.#words;

@@ -169,9 +169,9 @@ export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): Blo
       return owned;
     },
     refusal(sizeBytes: number): MemoryError {
-      if (!(sizeBytes >= 0)) {
+      if (!(sizeBytes >= 0) || Math.floor(sizeBytes) !== sizeBytes) {
         return new MemoryError('MEMORY_OPTION_INVALID',
-          `a block of ${sizeBytes} bytes was asked for, must be a number from 0`);
+          `a block of ${sizeBytes} bytes was asked for, must be an integer from 0`);
       }
       if (sizeBytes > BLOCK_BYTES_MAX) {
         return new MemoryError('MEMORY_LIMIT',

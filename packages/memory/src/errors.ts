@@ -31,8 +31,15 @@ export function isLineStart(word: number): boolean {
   return Number.isSafeInteger(word) && word >= 0 && word % 16 === 0;
 }
 
-/** @throws MemoryError MEMORY_LIMIT if a structure ends beyond its words */
+/**
+ * @throws MemoryError MEMORY_LIMIT if a structure ends beyond its words, MEMORY_OPTION_INVALID for
+ * another view, whose elements would cut its counters short
+ */
 export function requireWords(what: string, words: Int32Array, end: number): void {
+  if (!(words instanceof Int32Array)) {
+    throw new MemoryError('MEMORY_OPTION_INVALID',
+      `${what} lies in an Int32Array, such as the words of a region`);
+  }
   if (end <= words.length) return;
   const message = `${what} ends at word ${end}, the limit is ${words.length}`;
   throw new MemoryError('MEMORY_LIMIT', message);

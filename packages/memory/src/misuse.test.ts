@@ -10,6 +10,7 @@ import { createBuffers } from './buffers.js';
 import { createCacheAlignedArray } from './cache-aligned-array.js';
 import { createHostArena } from './host-arena.js';
 import { createIndexQueue } from './index-queue.js';
+import { createRegion, planRegion } from './region.js';
 import { createSlab, slabWords } from './slab.js';
 import { createSlotPool } from './slot-pool.js';
 
@@ -126,7 +127,9 @@ test.each([-1, 1.5, NaN])('nobody cleans up after %d, who cannot have had anythi
   expect(() => adopter.adopt(dead, () => undefined)).toThrow(coded('MEMORY_LIMIT'));
 });
 
-test.each([-1, NaN])('an empty heap does not say that it has no room for %d bytes', (sizeBytes) => {
+test.each([
+  -1, NaN, 64.5,
+])('an empty heap does not say that it has no room for %d bytes', (sizeBytes) => {
   const heap = createBlockHeap(wordsOf(HEAP_END), HEAP);
   expect(heap.thread(0).allocate(sizeBytes)).toBe(0);
   expect(heap.refusal(sizeBytes)).toEqual(coded('MEMORY_OPTION_INVALID'));
@@ -162,4 +165,29 @@ test.each([0.5, 2 ** 32])('BLOCK-HEAP-2: a generation that is off by %d frees no
 test.each([undefined, NaN, -16, 0.5])('an index queue does not begin at word %s', (word) => {
   expect(() => createIndexQueue(wordsOf(64), { word: word as number, capacity: 2 }))
     .toThrow(coded('MEMORY_OPTION_INVALID'));
+});
+
+test.each([0.5, 2 ** 32])('SLAB-2: a block that is off by %d is none, and frees nothing', (off) => {
+  const slab = createSlab(wordsOf(SLAB.data + 64), SLAB);
+  const end = slab.thread(0);
+  const block = end.allocate(1);
+  expect(() => end.free(block + off, 0)).toThrow(coded('MEMORY_STALE_HANDLE'));
+  expect(() => slab.word(block + off)).toThrow(coded('MEMORY_STALE_HANDLE'));
+  expect([slab.isLive(block + off, 0), slab.isLive(block, 0)]).toEqual([false, true]);
+});
+
+test.each([
+  { strideWords: 0 }, { strideWords: 1.5 }, { linkWord: undefined }, { linkWord: 4 },
+  { holderWord: 0 }, { holderWord: 4 }, { rosterWord: 1 }, { slots: 0 }, { slots: -8, control: 64 },
+  { control: -16 },
+])('SLOT-POOL-1: a pool is not laid out with %o', (wrong) => {
+  const layout = { count: 4, control: 0, slots: 8_000, strideWords: 4, linkWord: 0, ...wrong };
+  expect(() => createSlotPool(wordsOf(9_000), layout as never))
+    .toThrow(coded('MEMORY_OPTION_INVALID'));
+});
+
+test.each(['bytes', 'doubles', 'buffer'] as const)('the %s of a region are no words', (view) => {
+  const region = createRegion(planRegion([{ name: 'queue', count: 2 ** 14, elementBytes: 4 }]));
+  expect(() => createBoundedQueue(region[view] as never, {}))
+    .toThrow('a bounded queue of 256 records lies in an Int32Array, such as the words of a region');
 });

@@ -225,7 +225,8 @@ class Shelves implements Slab {
   private shelf(block: number): Shelf {
     const shelf: Shelf | undefined = this.shelves[block >>> SLOT_BITS];
     const slot = block & SLOT_MASK;
-    if (shelf !== undefined && slot > 0 && slot <= shelf.count) return shelf;
+    if ((block | 0) === block && shelf !== undefined && slot > 0 && slot <= shelf.count)
+      return shelf;
     throw new MemoryError('MEMORY_STALE_HANDLE', `${block} is no block of this slab`);
   }
 }
@@ -235,8 +236,8 @@ function isLive(
 ): boolean {
   const shelf: Shelf | undefined = shelves[block >>> SLOT_BITS];
   const slot = block & SLOT_MASK;
-  return shelf !== undefined && slot > 0 && slot <= shelf.count && shelf.pool.isTaken(slot)
-    && words[shelf.generations + slot] === generation;
+  return (block | 0) === block && shelf !== undefined && slot > 0 && slot <= shelf.count
+    && shelf.pool.isTaken(slot) && words[shelf.generations + slot] === generation;
 }
 
 class SlabEnd implements SlabThread {

@@ -28,7 +28,7 @@ import { MemoryError, requireWords } from './errors.js';
 import { createIndexQueue, indexQueueCapacity, indexQueueWords } from './index-queue.js';
 import { holderOf, putChunk, QUEUED, queuedMark, takeChunk, useNewSlots } from './slot-chunks.js';
 import type { PoolMemory } from './slot-chunks.js';
-import { SlotList } from './slot-list.js';
+import { SLOT_CHUNK, SlotList } from './slot-list.js';
 import type { SlotPoolPlaces } from './slot-list.js';
 
 /** Most slots of one pool: a slot number has 24 bits. */
@@ -151,10 +151,30 @@ function tableWords(count: number): number {
   return Math.ceil((count + 1) / LINE_WORDS) * LINE_WORDS;
 }
 
+/** Words that lie on each other would have a slot handed out twice (SLOT-POOL-1). */
+function checkPlaces(layout: SlotPoolLayout, controlEnd: number, slotsEnd: number): void {
+  const { control, slots, strideWords, linkWord, holderWord, rosterWord } = layout;
+  const fits = (word: number, count = 1): boolean =>
+    Number.isInteger(word) && word >= 0 && word + count <= strideWords;
+  if (!Number.isSafeInteger(strideWords) || !fits(linkWord)
+    || (holderWord !== undefined && (!fits(holderWord) || holderWord === linkWord))
+    || (rosterWord !== undefined && !fits(rosterWord, SLOT_CHUNK))) {
+    throw new MemoryError('MEMORY_OPTION_INVALID',
+      `a slot of ${strideWords} words with its link at ${linkWord}, holder at ${holderWord} and `
+      + `roster at ${rosterWord}; each has its own place inside the slot`);
+  }
+  const first = slots + strideWords;
+  const areWords = [control, first].every((word) => Number.isSafeInteger(word) && word >= 0);
+  if (areWords && (controlEnd <= first || slotsEnd <= control)) return;
+  throw new MemoryError('MEMORY_OPTION_INVALID',
+    `a slot pool's control at words ${control} to ${controlEnd} and slots at ${first} to `
+    + `${slotsEnd}; both begin at an integer from 0 and do not overlap`);
+}
+
 /**
  * A pool over zeroed words (a zeroed pool has all its slots free and untouched).
  * @throws MemoryError MEMORY_LIMIT for more slots than SLOT_COUNT_MAX or than the words hold,
- * MEMORY_OPTION_INVALID for none.
+ * MEMORY_OPTION_INVALID for none, and for places that are not possible.
  */
 export function createSlotPool(words: Int32Array, layout: SlotPoolLayout): SlotPool {
   const { count, control, holderWord } = layout;
@@ -165,6 +185,7 @@ export function createSlotPool(words: Int32Array, layout: SlotPoolLayout): SlotP
       `a slot pool's keep is ${keep}, must be an integer from 1 to ${SLOT_KEEP_MAX}`);
   }
   const slotsEnd = layout.slots + (count + 1) * layout.strideWords;
+  checkPlaces(layout, controlEnd, slotsEnd);
   requireWords('a slot pool', words, Math.max(controlEnd, slotsEnd));
   const capacity = indexQueueCapacity(count + 1);
   const queueEnd = control + LINE_WORDS + PASS_WORDS + indexQueueWords(capacity);

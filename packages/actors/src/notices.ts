@@ -284,6 +284,12 @@ export class Notices {
       if (thread !== this.thread) this.wake(thread);
   }
 
+  /** Wakes a thread even if its word says awake: a waker may have died before it notified. */
+  wakeAfterDeath(thread: number): void {
+    this.wake(thread);
+    Atomics.notify(this.words, this.threads + thread * THREAD_WORDS + SLEEPING);
+  }
+
   /** Wakes a thread that sleeps. */
   wake(thread: number): void {
     const word = this.threads + thread * THREAD_WORDS + SLEEPING;

@@ -1,5 +1,7 @@
 import { BLOCK_BYTES_MAX } from '@ganglion/memory';
 import { expect, test } from 'vitest';
+import { DyingWorker } from './fixtures/dying-worker.js';
+import { ThreadBlock } from './layouts.js';
 import { Sleeper } from './sleeper.js';
 import { steppedSystem } from './testing/index.js';
 
@@ -19,4 +21,16 @@ test('SLEEPER-1: a thread that sleeps leaves no free part of the heap to itself'
   );
   await new Sleeper(main).sleep(() => true);
   for (const _ of blocks) expect(heap.allocate(BLOCK_BYTES_MAX)).toBeGreaterThan(0);
+});
+
+test('a successor wakes a thread whose waker died before it had notified', async () => {
+  const stage = new DyingWorker([], []);
+  const { words, mail } = stage.main;
+  const slept = new Sleeper(stage.main).sleep(() => false).then(() => 'woken');
+  // As far as `wake` had come: to all others the thread is awake now.
+  words[mail.threadBlock + ThreadBlock.word.sleeping] = 0;
+  stage.die();
+  await stage.step();
+  const stillAsleep = Atomics.notify(words, mail.threadBlock + ThreadBlock.word.sleeping);
+  expect([stage.deaths, stillAsleep, await slept]).toEqual([1, 0, 'woken']);
 });

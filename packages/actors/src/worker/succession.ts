@@ -334,7 +334,7 @@ export class Succession {
     Atomics.store(this.#words, this.#at + own.dead, 0);
     // What the dead thread gave others may have come without a wake-up.
     const { count } = this.#thread.memory.region.plan.sections.threads;
-    for (let thread = 1; thread < count; thread++) this.#mail.notices.wake(thread);
+    for (let thread = 1; thread < count; thread++) this.#mail.notices.wakeAfterDeath(thread);
   }
 
   #eachBlock(visit: (index: number, block: number) => void): void {

@@ -31,5 +31,5 @@ export function isWrong(kind: PlacedField['kind'], value: string): string {
 /** The end of a refusal's sentence. */
 export function isAndMustBe(given: unknown, kind: string): string {
   const is = typeof given === 'object' ? 'an object' : `${typeof given} ${String(given)}`;
-  return `is ${given === null ? 'null' : is}, must be ${KIND_TEXT[kind]}`;
+  return `is ${given === null || given === undefined ? given : is}, must be ${KIND_TEXT[kind]}`;
 }

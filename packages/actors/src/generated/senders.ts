@@ -71,7 +71,7 @@ const PAYLOAD = MessageSlot.offset.inline / 4;
 
 /** The statements that read the fields of `fields` into `v0`, `v1` … and check them. */
 function readsOf({ fields }: FieldsLayout): string {
-  const given = fields.length === 0 ? '' : 'if (fields == null) refusePayload();\n';
+  const given = fields.length === 0 ? '' : 'if (fields == null) refusePayload(fields);\n';
   return given + fields
     .map(({ name, kind }, n) => {
       if (kind === 'gpuRef') {

@@ -181,6 +181,8 @@ test('ACTORS_FIELD_INVALID: big integers, symbols, and no payload at all', () =>
   expect(() => shaped.tell.add({ by: 1n as never })).toThrow('by is bigint 1, must be an integer');
   expect(() => shaped.tell.add({ by: Symbol('x') as never })).toThrow('by is symbol Symbol(x)');
   expect(() => shaped.tell.add(undefined as never)).toThrow('must be an object with its fields');
+  expect(() => shaped.tell.add(null as never)).toThrow('its payload is null, must be an object');
+  expect(() => shaped.tell.add({} as never)).toThrow('by is undefined, must be an integer');
 });
 
 test('ACTORS_EXITED: a ref whose index belongs to another behaviour now', async () => {

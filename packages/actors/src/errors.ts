@@ -60,4 +60,11 @@ export class ActorsError extends Error {
   }
 }
 
+/** @throws ActorsError ACTORS_OPTION_INVALID for options that are no object */
+export function requireOptions(of: string, options: unknown): void {
+  if (typeof options === 'object' && options !== null) return;
+  const text = `the options of ${of} are ${String(options)}, must be an object`;
+  throw new ActorsError('ACTORS_OPTION_INVALID', text);
+}
+
 export { textOf } from '@ganglion/runtime';

@@ -105,6 +105,7 @@ test('GROUP-2: an `ask` that throws fails a gather after the others have settled
 const refused: readonly (readonly [text: string, options: object])[] = [
   ['atOnce is 0; it must be an integer from 1 to 65536', { atOnce: 0 }],
   ['a gather has no option limit', { limit: 1 }],
+  ['the options of a gather are null, must be an object', null as never],
 ];
 test.each(refused)('ACTORS_OPTION_INVALID: %s', async (text, options) => {
   const { all } = counters(1);

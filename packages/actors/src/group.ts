@@ -7,7 +7,7 @@
  * GROUP-3: the tree of a reduction is binomial, and depends on the number of members alone.
  */
 import type { ActorRef } from './contract/ref.js';
-import { ActorsError } from './errors.js';
+import { ActorsError, requireOptions } from './errors.js';
 import { MAX_PENDING_ASKS } from './limits.js';
 
 /** How a group is asked. */
@@ -160,6 +160,7 @@ function requireDistinct(members: readonly ActorRef[]): void {
 }
 
 function resolveGatherOptions(options: GatherOptions): Required<GatherOptions> {
+  requireOptions('a gather', options);
   const unknown = Object.keys(options).find((name) => !Object.hasOwn(gatherDefaults, name));
   if (unknown !== undefined)
     throw new ActorsError('ACTORS_OPTION_INVALID', `a gather has no option ${unknown}`);

@@ -2,11 +2,11 @@
  * Turns a supervisor's specification into what the control thread needs: images instead of code.
  */
 import type { AnyBehaviour, SpawnOptions } from './contract/behaviour.js';
-import type { ChildPolicy, ChildSpec, SupervisorSpec } from './contract/supervision.js';
+import type { ChildSpec, SupervisorSpec } from './contract/supervision.js';
 import { ActorsError } from './errors.js';
 import type { PlannedActor, PlannedChild, SupervisorPlan } from './protocol.js';
 import { imageOf } from './spawn.js';
-import { resolveSupervisor } from './supervisor-spec.js';
+import { checkedPolicy, checkName, resolveSupervisor } from './supervisor-spec.js';
 import type { ActorThread } from './thread.js';
 import { isForOtherNode, placementOf } from './worker-threads.js';
 import type { Placement } from './worker-threads.js';
@@ -23,7 +23,8 @@ export function planSupervisor(
   const policy = { maxRestarts, withinMs, backoff, autoShutdown, strategy };
   if (spec.strategy === 'simpleOneForOne') {
     const templateBehaviour = thread.programFor(spec.children.behaviour);
-    return { ...policy, children: [], template: policyOf(spec.children), templateBehaviour };
+    const template = checkedPolicy(`template ${spec.children.behaviour.name}`, spec.children);
+    return { ...policy, children: [], template, templateBehaviour };
   }
   const children = spec.children.map((child) => planChild(thread, child, takeWorker));
   return { ...policy, children, template: undefined, templateBehaviour: 0 };
@@ -36,15 +37,17 @@ export function planChild(
   takeWorker: () => number,
 ): PlannedChild {
   const { id, subject } = child;
+  checkName(id, 'a child');
+  const policy = checkedPolicy(`child ${id}`, child);
   if (subject.kind === 'supervisor') {
     const plan = planSupervisor(thread, subject.spec, takeWorker);
-    return { id, ...policyOf(child), subject: { kind: 'supervisor', plan } };
+    return { id, ...policy, subject: { kind: 'supervisor', plan } };
   }
   const worker = 'worker' in child ? child.worker : undefined;
   const { behaviour, args } = subject;
   return {
     id,
-    ...policyOf(child),
+    ...policy,
     subject: planActor(thread, behaviour, args, placementOf(thread, worker, takeWorker)),
   };
 }
@@ -66,8 +69,4 @@ export function refuseNode(options: SpawnOptions | undefined): void {
   const other = node === undefined ? `one with ${device}` : `node ${node}`;
   const text = `a child lives on the node of its supervisor, not on ${other}`;
   throw new ActorsError('ACTORS_NOT_SUPPORTED', text);
-}
-
-function policyOf({ restart, shutdownMs, startTimeoutMs, significant }: ChildPolicy): ChildPolicy {
-  return { restart, shutdownMs, startTimeoutMs, significant };
 }

@@ -155,3 +155,19 @@ describe('child', () => {
     expect(() => exponential({ fromMs: 10, toMs: 50, jitter: 1 })).toThrow('jitter is 1');
   });
 });
+
+test.each<readonly [string, (none: never) => unknown]>([
+  ['the options of supervisor are undefined', (none) => supervisor(none)],
+  ['a child is undefined; child(…) makes one', (none) => supervisor({ children: [none] })],
+  ['a child is an object; child(…) makes one', () => supervisor({ children: [Idle as never] })],
+  ['must be a template', (none) => supervisor({ ...SIMPLE, children: none })],
+  ['must be a template', () => supervisor({ ...SIMPLE, children: Idle as never })],
+  ['child a is of undefined, must be of a behaviour', (none) => child('a', none)],
+  ['a template is of undefined, must be of a behaviour', (none) => template(none)],
+  ['the options of template are null', () => template(Idle, null as never)],
+  ['the options of exponential are undefined', (none) => exponential(none)],
+])('ACTORS_OPTION_INVALID: %s', (text, make) => {
+  expect(() => make(undefined as never)).toThrow(expect.objectContaining({
+    code: 'ACTORS_OPTION_INVALID', message: expect.stringContaining(text),
+  }));
+});

@@ -21,7 +21,7 @@ import type {
   SupervisorPolicy,
   SupervisorSpec,
 } from './contract/supervision.js';
-import { ActorsError } from './errors.js';
+import { ActorsError, requireOptions } from './errors.js';
 import { MAX_RESTARTS, MAX_SYSTEM_ACTORS, RESTART_WINDOW_MS } from './limits.js';
 
 /** Defaults of ChildOptions that do not depend on the system. */
@@ -52,6 +52,7 @@ export function exponential(options: {
   readonly toMs: number;
   readonly jitter?: number;
 }): Backoff {
+  requireOptions('exponential', options);
   const { fromMs, toMs, jitter = JITTER } = options;
   if (!(fromMs > 0 && fromMs <= toMs && toMs <= DELAY_MAX_MS)) {
     throw invalid(
@@ -88,6 +89,7 @@ export function supervisor(options: SupervisorOptions): SupervisorSpec {
 
 /** `supervisor` for any strategy. @throws ActorsError ACTORS_OPTION_INVALID */
 export function resolveSupervisor(options: SupervisorOptions): SupervisorSpec {
+  requireOptions('supervisor', options);
   for (const key of Object.keys(options)) {
     if (key !== 'children' && !Object.hasOwn(supervisorDefaults, key))
       throw invalid(`supervisor has no option ${key}`);
@@ -132,6 +134,8 @@ function checkChildren(spec: SupervisorSpec): void {
     );
   }
   if (spec.strategy === 'simpleOneForOne') {
+    if (spec.children?.behaviour === undefined)
+      throw invalid(`children of ${spec.strategy} must be a template; template(…) makes one`);
     checkSignificance(`template ${spec.children.behaviour.name}`, spec.children, spec.autoShutdown);
     return;
   }
@@ -140,6 +144,8 @@ function checkChildren(spec: SupervisorSpec): void {
     throw invalid(`${children.length} children; at most ${CHILDREN_MAX}`);
   const ids = new Set<string>();
   for (const one of children) {
+    if (one?.subject?.kind === undefined)
+      throw invalid(`a child is ${described(one)}; child(…) makes one`);
     if (ids.has(one.id)) throw invalid(`two children are named ${one.id}`);
     ids.add(one.id);
     checkSignificance(`child ${one.id}`, one, autoShutdown);
@@ -208,6 +214,8 @@ export function child(
   third?: ChildOptions,
 ): ChildSpec {
   checkName(id, 'a child');
+  if (typeof first !== 'object' || first === null)
+    throw invalid(`child ${id} is of ${described(first)}, must be of a behaviour or a supervisor`);
   if ('children' in first) {
     const { restart, significant, ...rest } = (second ?? {}) as ChildOptions;
     const policy = policyOf(`child ${id}`, { restart, significant, ...NESTED_TIMES }, rest);
@@ -227,8 +235,20 @@ export function template<B extends AnyBehaviour>(
   behaviour: B,
   options: ChildOptions = {},
 ): ChildTemplate<B> {
+  if (typeof behaviour !== 'object' || behaviour === null)
+    throw invalid(`a template is of ${described(behaviour)}, must be of a behaviour`);
+  requireOptions('template', options);
   const { worker, ...given } = options;
   return Object.freeze({ behaviour, ...policyOf(`template ${behaviour.name}`, given), worker });
+}
+
+/**
+ * The policy of a child or a template, which may be a changed copy of one that was checked.
+ * @throws ActorsError ACTORS_OPTION_INVALID
+ */
+export function checkedPolicy(subject: string, policy: ChildPolicy): ChildPolicy {
+  const { restart, shutdownMs, startTimeoutMs, significant } = policy;
+  return policyOf(subject, { restart, shutdownMs, startTimeoutMs, significant });
 }
 
 function policyOf(
@@ -260,6 +280,11 @@ function checkTime(name: string, ms: number, from: 'from 0' | 'above 0'): void {
   const known = ms === Infinity || ms <= SHUTDOWN_MAX_MS;
   if ((from === 'from 0' ? ms >= 0 : ms > 0) && known) return;
   throw invalid(`${name} is ${ms}; it must be ${from} and at most ${SHUTDOWN_MAX_MS}, or Infinity`);
+}
+
+function described(given: unknown): string {
+  if (typeof given === 'function') return 'a function';
+  return typeof given === 'object' && given !== null ? 'an object' : String(given);
 }
 
 function invalid(text: string): ActorsError {

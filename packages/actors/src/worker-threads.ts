@@ -1,6 +1,6 @@
 /** Worker indices as users count them, and thread indices as the memory counts them. */
 import type { SpawnOptions } from './contract/behaviour.js';
-import { ActorsError } from './errors.js';
+import { ActorsError, requireOptions } from './errors.js';
 import { ThreadBlock } from './layouts.js';
 import { FIRST_WORKER_THREAD } from './phases.js';
 import type { ActorThread } from './thread.js';
@@ -29,6 +29,7 @@ export interface Placement {
 
 /** True if a spawn names a node or a device. @throws ActorsError ACTORS_OPTION_INVALID */
 export function isForOtherNode(options: SpawnOptions): boolean {
+  requireOptions('a spawn', options);
   for (const name in options) {
     if (name === 'worker' || name === 'node' || name === 'device') continue;
     const text = `spawn has no option ${name}; it has worker, node and device`;

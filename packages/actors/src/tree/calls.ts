@@ -14,7 +14,7 @@ import { planActor, planChild, refuseNode } from '../plan.js';
 import { placementOf } from '../worker-threads.js';
 import type { Answer, CommandResult, SupervisorCommand, TreeRequest } from '../protocol.js';
 import type { ActorThread } from '../thread.js';
-import { childId, childIdOrWords } from './child-names.js';
+import { childId, childIdOrWords, idsOfPath } from './child-names.js';
 import { TreeRequests } from './requests.js';
 
 /** See the file's header. */
@@ -44,7 +44,7 @@ export class HandlerCalls {
 
   /** See CALLS-1. */
   command(name: string, command: SupervisorCommand): Promise<CommandResult> {
-    const [tree = '', ...path] = name.split('/');
+    const [tree = '', ...path] = idsOfPath('supervisor', name);
     const { timers, askTimeoutMs } = this.thread;
     return new Promise((resolve, reject) => {
       const timer = timers.after(askTimeoutMs, () => {

@@ -14,6 +14,13 @@ export function childId(supervisor: string, given: unknown): string {
   throw new ActorsError('ACTORS_OPTION_INVALID', text);
 }
 
+/** The ids along a path. @throws ActorsError ACTORS_OPTION_INVALID */
+export function idsOfPath(asker: string, path: unknown): string[] {
+  if (typeof path === 'string') return path.split('/');
+  const text = `${asker}: a path is a string, not of type ${typeof path}`;
+  throw new ActorsError('ACTORS_OPTION_INVALID', text);
+}
+
 /** @throws ActorsError ACTORS_OPTION_INVALID, ACTORS_CHILD_UNKNOWN */
 export function childIdOrWords(
   thread: ActorThread,

@@ -139,3 +139,30 @@ test('a specification that `supervisor` has not made gets its defaults and check
   await expect(settled(system.supervise('U', supervisor({ children: [nested] }))))
     .rejects.toThrow('maxRestarts is NaN');
 });
+
+const invalid = (text: string): object => expect.objectContaining({
+  code: 'ACTORS_OPTION_INVALID', message: expect.stringContaining(text),
+});
+
+test.each([
+  ['restart is always', { restart: 'always' }],
+  ['startTimeoutMs is NaN', { startTimeoutMs: NaN }],
+  ['cannot name a child', { id: 'a/b' }],
+])('a child that `child` has not made gets its checks: %s', async (text, wrong) => {
+  const changed = { ...child('a', Named, ''), ...wrong } as never;
+  const tree = await settled(system.supervise('T', supervisor({ children: [] })));
+  const calls = [system.supervise('U', { children: [changed] } as never), tree.startChild(changed)];
+  const errors: unknown[] = [];
+  for (const call of calls) call.catch((error: unknown) => errors.push(error));
+  await system.settle();
+  expect(errors).toEqual([invalid(text), invalid(text)]);
+});
+
+test('ACTORS_OPTION_INVALID: a path that is no text, and options that are no object', async () => {
+  const spec = supervisor({ strategy: 'simpleOneForOne', children: template(Named) });
+  const tree = await settled(system.supervise('T', supervisor({ children: [child('s', spec)] })));
+  expect(() => tree.ref(undefined as never)).toThrow(invalid('T: a path is a string, not of type'));
+  expect(() => tree.supervisor(1 as never)).toThrow(invalid('not of type number'));
+  await expect(tree.supervisor('s').startChild('', null as never))
+    .rejects.toEqual(invalid('the options of a spawn are null, must be an object'));
+});

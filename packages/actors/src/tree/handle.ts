@@ -9,7 +9,7 @@ import { placementOf } from '../worker-threads.js';
 import type { CommandResult, SupervisorCommand } from '../protocol.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
-import { childId, childIdOrWords } from './child-names.js';
+import { childId, childIdOrWords, idsOfPath } from './child-names.js';
 import { nodeAt, specAt } from './picture.js';
 import type { PictureNode } from './picture.js';
 import type { TreeRequests } from './requests.js';
@@ -43,7 +43,7 @@ export class TreeHandle {
 
   ref(path: string, behaviour?: AnyBehaviour): ActorRef {
     const { thread } = this.#home;
-    const node = nodeAt(this.#root, [...this.#path, ...path.split('/')]);
+    const node = nodeAt(this.#root, [...this.#path, ...idsOfPath(this.name, path)]);
     if (node === undefined || node.kind !== 'actor')
       throw invalid(`the tree ${this.name} has no actor at ${path}`);
     const ref = thread.makeRef(node.words.low, node.words.high);
@@ -51,7 +51,7 @@ export class TreeHandle {
   }
 
   supervisor(path: string, behaviour?: AnyBehaviour): TreeHandle {
-    const whole = [...this.#path, ...path.split('/')];
+    const whole = [...this.#path, ...idsOfPath(this.name, path)];
     const spec = specAt(this.#root, whole);
     if (spec === undefined) throw invalid(`the tree ${this.name} has no supervisor at ${path}`);
     if (behaviour !== undefined) checkTemplate(spec, behaviour, `${this.name}/${path}`);

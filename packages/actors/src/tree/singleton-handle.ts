@@ -6,6 +6,7 @@ import { ActorsError } from '../errors.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { requestActor } from '../remote/request.js';
 import type { ActorThread } from '../thread.js';
+import { idsOfPath } from './child-names.js';
 
 /** See the file's header. */
 export class SingletonTreeHandle {
@@ -29,7 +30,7 @@ export class SingletonTreeHandle {
   }
 
   #request(path: string): ActorRefObject {
-    const behaviour = behaviourAt(this.spec, path.split('/'));
+    const behaviour = behaviourAt(this.spec, idsOfPath(this.name, path));
     if (behaviour === undefined) {
       const text = `the tree ${this.name} lists no actor at ${path}`;
       throw new ActorsError('ACTORS_OPTION_INVALID', text);

@@ -14,6 +14,7 @@ constexpr int kTileRows = 6;
 constexpr int kTileVectors = 2;
 constexpr int kThinRows = 3;
 constexpr int kThinVectors[] = {0, 8, 6, 4};
+constexpr int kSweepRows = 24;
 constexpr int kGroupVectors = 4;
 constexpr int kTransposeBlock = 8;
 
@@ -56,11 +57,21 @@ inline float fold(Vector x, Each each) {
   return each(x, _mm256_permute_ps(x, 0xb1))[0];
 }
 
+// As in load_part.inc.
+inline Vector loadPart(const float* from, int64_t count, float fill) {
+  const __m256i taken = _mm256_cmpgt_epi32(_mm256_set1_epi32(static_cast<int>(count)),
+                                           _mm256_setr_epi32(0, 1, 2, 3, 4, 5, 6, 7));
+  const Vector part = _mm256_maskload_ps(from, taken);
+  return _mm256_blendv_ps(spread(fill), part, _mm256_castsi256_ps(taken));
+}
+
 inline void storeStreaming(float* to, Vector x) { _mm256_stream_ps(to, x); }
 inline void endStreaming() { _mm_sfence(); }
 
-// Tiles take less of b in a cycle than those of AVX-512, and were no faster for it.
-inline void prefetchBefore(Vector&, const float*) {}
+// Tiles take less of a packed b in a cycle than those of AVX-512, and were no faster for asking.
+constexpr bool kFetchesPacked = false;
+
+inline void prefetchBefore(Vector&, const float* line) { __builtin_prefetch(line); }
 
 #include "fma.inc"
 

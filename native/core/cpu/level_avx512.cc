@@ -14,6 +14,7 @@ constexpr int kTileRows = 8;
 constexpr int kTileVectors = 3;
 constexpr int kThinRows = 3;
 constexpr int kThinVectors[] = {0, 8, 8, 8};
+constexpr int kSweepRows = 48;
 constexpr int kGroupVectors = 8;
 constexpr int kTransposeBlock = 8;
 
@@ -68,6 +69,8 @@ inline float fold(Vector x, Each each) {
 inline void storeStreaming(float* to, Vector x) { _mm512_stream_ps(to, x); }
 inline void endStreaming() { _mm_sfence(); }
 
+constexpr bool kFetchesPacked = true;
+
 // Asks for a line just before the next step of a sum: gcc gathers prefetches that depend on nothing
 // at the top of a loop, where they hold up its loads.
 inline void prefetchBefore(Vector& sum, const float* line) {
@@ -75,6 +78,8 @@ inline void prefetchBefore(Vector& sum, const float* line) {
 }
 
 #include "fma.inc"
+
+#include "load_part16.inc"
 
 #include "store.inc"
 

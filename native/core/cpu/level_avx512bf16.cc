@@ -12,6 +12,7 @@ constexpr int kTileRows = 8;
 constexpr int kTileVectors = 3;
 constexpr int kThinRows = 0;
 constexpr int kThinVectors[] = {0};
+constexpr int kSweepRows = 0;
 constexpr int kTransposeBlock = 8;
 constexpr bool kPairs = true;
 
@@ -27,6 +28,8 @@ inline Vector fma(Vector x, Vector y, Vector z) {
 inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) {
   return _mm512_mask_blend_ps(_mm512_cmp_ps_mask(x, y, _CMP_GT_OQ), b, a);
 }
+
+#include "load_part16.inc"
 
 #include "store.inc"
 

@@ -14,6 +14,7 @@ constexpr int kTileRows = 6;
 constexpr int kTileVectors = 4;
 constexpr int kThinRows = 2;
 constexpr int kThinVectors[] = {0, 8, 8};
+constexpr int kSweepRows = 0;  // not measured
 constexpr int kGroupVectors = 4;
 constexpr int kTransposeBlock = 4;
 
@@ -67,6 +68,8 @@ inline void transposeBlock(const float* from, int64_t stride, float* to, int64_t
 }
 
 constexpr auto transposeVectors = transposeBlock;
+
+#include "load_part.inc"
 
 #include "no_hints.inc"
 

@@ -15,6 +15,7 @@ constexpr int kTileRows = 4;
 constexpr int kTileVectors = 4;
 constexpr int kThinRows = 1;
 constexpr int kThinVectors[] = {0, 8};
+constexpr int kSweepRows = 0;
 constexpr int kGroupVectors = 4;
 constexpr int kTransposeBlock = 1;
 
@@ -55,6 +56,8 @@ inline float fold(Vector x, Each) {
 inline void transposeBlock(const float* from, int64_t, float* to, int64_t) { *to = *from; }
 
 constexpr auto transposeVectors = transposeBlock;
+
+#include "load_part.inc"
 
 #include "no_hints.inc"
 

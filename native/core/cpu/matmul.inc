@@ -125,6 +125,36 @@ void rowProduct(const MatmulTask& task) {
   finish(task, 0, 1);
 }
 
+// Up to kSweepRows rows, to pack b costs more than it saves. Two tiles of them read a b of
+// kNearFloats / 2 fast enough without asking for it.
+inline bool sweeps(const MatmulTask& task) {
+  static_assert(kSweepRows == 0 || kThinRows + 1 >= kTileRows / 2, "a far kernel for all rows");
+  const int64_t floats = task.m < kPackRowsMinEvicted ? kNearFloats / 2 : kStayingFloats;
+  return task.m > kThinRows && task.m <= kSweepRows && task.n * task.k > floats &&
+         !task.transposeA && !task.transposeB && task.reuse == Reuse::none &&
+         task.bands.take == nullptr;
+}
+
+// b is read where it lies, in blocks that stay in the second cache from a tile to the one below.
+void sweepProduct(const MatmulTask& task) {
+  Polling polling{task.poll};
+  Block block = packedBlock();
+  block.rows = task.m;
+  block.packsA = block.packsB = false;
+  block.isFar = true;
+  const int64_t depth = lesser(kBlockDepth, kNearFloats / lesser(kBlockColumns, task.n));
+  for (; block.column < task.n; block.column += kBlockColumns) {
+    block.columns = lesser(kBlockColumns, task.n - block.column);
+    for (block.depthAt = 0; block.depthAt < task.k; block.depthAt += depth) {
+      block.depth = lesser(depth, task.k - block.depthAt);
+      if (polling.stopsAfter(task.m * block.columns * block.depth)) return;
+      packBlockB(task, block);
+      for (int64_t j = 0; j < block.columns; j += kTileColumns) runPanel(task, block, j);
+    }
+  }
+  finish(task, 0, task.m);
+}
+
 // Few rows, a block of which stays in the second cache, by a large b that tiles cannot read in
 // place. A panel of kStreamDepth leaves room for rows of a in the first cache.
 constexpr int64_t kStreamRowsMax = 144;
@@ -230,6 +260,7 @@ inline bool runBand(const MatmulTask& task, const Block& band, bool looksAhead, 
 void matmul(const MatmulTask& task) {
   if (task.m == 0 || task.n == 0) return;
   if (task.m == 1 && !task.transposeB) return rowProduct(task);
+  if (sweeps(task)) return sweepProduct(task);
   if (streams(task)) return streamProduct(task);
   Polling polling{task.poll};
   Block block{};

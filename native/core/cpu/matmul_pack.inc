@@ -61,6 +61,10 @@ inline void packRows(const float* from, int64_t stride, int64_t count, int64_t d
     prefetchRow(source + kRowsAhead * stride, count);
     int64_t i = 0;
     for (; i + kW <= count; i += kW) store(target + i, load(source + i));
+    if (i < count && i + kW <= step) {
+      store(target + i, loadPart(source + i, count - i, 0));
+      i += kW;
+    }
     for (; i < count; i++) target[i] = source[i];
     for (; i < step; i++) target[i] = 0;
   }

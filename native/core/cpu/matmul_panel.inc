@@ -14,6 +14,7 @@ struct Block {
   int64_t depthAt, depth;
   int64_t pass;  // blocks of columns before this one
   bool packsA, packsB;
+  bool isFar;  // both are read in place, and tiles ask for the rows of b ahead
   int64_t tileRows, panelColumns;
   // Where not null: a packed panel that is read in place, in rows of panelColumns.
   const float* panel;
@@ -110,6 +111,7 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
     const bool halves = !block.packsA && left > kTileRows && left < 2 * kTileRows;
     rows = halves ? left / 2 : lesser(block.tileRows, left);
     TileKernel kernel = kTiles.kernels[stepsDepth ? 1 : 0][rows - 1][padded / kW - 1];
+    if (block.isFar) kernel = kTiles.far[rows - 1][padded / kW - 1];
     if (packed && rows == kTileRows) {
       const auto& kernels = i < ahead.rows ? kTiles.lookingAhead : kTiles.packed;
       kernel = kernels[stepsDepth ? 1 : 0][padded / kW - 1];

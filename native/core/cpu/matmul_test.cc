@@ -127,10 +127,16 @@ void blocks() {
   allTransposes(197, 70, 260);
   allTransposes(64, 64, 64);
   allTransposes(63, 65, 8);
-  // Streamed: from 13 rows (17 with tiles of 8) to 144, in blocks of k up to 320.
+  // Swept: from 4 rows to 24 (48 with tiles of 8), in blocks of 1,024 columns and 128 of k.
   allTransposes(13, 128, 643);
   allTransposes(17, 128, 643);
-  checkProduct({31, 256, 321, false, false, true, false});
+  for (int64_t m : {4, 5, 6, 7, 9}) {
+    for (int64_t n : {96 + 5, 96 + 27}) checkProduct({m, n, 653, false, false, true, true});
+  }
+  checkProduct({5, 1024 + 50, 131, false, false, true, true});
+  checkProduct({48, 10, 615, false, false, true, false});
+  // Streamed: up to 144 rows, in blocks of k up to 320.
+  checkProduct({49, 256, 321, false, false, true, false});
   checkProduct({144, 211, 321, false, true, true, true});
   // A transposed b is streamed for any few rows.
   for (int64_t m : {1, 3, 11}) checkProduct({m, 211, 323, false, true, true, false});

@@ -25,8 +25,9 @@ struct Tile {
 enum class Step { row, depth };
 
 // What a kernel knows of b: nothing; that it is packed, and so is an a of Step::row; or also which
-// panel comes next. One that is `fetching` knows it to be packed, and asks for runs.
-enum class Panel { any, packed, lookingAhead, fetching };
+// panel comes next. One that is `fetching` knows it to be packed, and asks for runs. A `far` one is
+// read in place, and not from the first cache.
+enum class Panel { any, far, packed, lookingAhead, fetching };
 
 constexpr int kMaxVectors = 8;
 
@@ -100,7 +101,8 @@ constexpr int kRound = 4;
 // multiply-adds: hence whole rounds, and kernels that know their strides.
 template <Step kStep, int kRows, int kVectors, Panel kPanel = Panel::any>
 void tile(const Tile& t) {
-  constexpr bool kPacked = kPanel != Panel::any;
+  constexpr bool kPacked = kPanel != Panel::any && kPanel != Panel::far;
+  constexpr bool kFetches = kPacked ? kFetchesPacked : kPanel == Panel::far;
   const int64_t aRow = kStep == Step::row ? 1 : t.aRow;
   const int64_t aDepth = kStep == Step::depth ? 1 : kPacked ? kRows : t.aDepth;
   const int64_t bDepth = kPacked ? kVectors * kW : t.bDepth;
@@ -139,7 +141,7 @@ void tile(const Tile& t) {
       for (int64_t line = 0; line < kRunFloats; line += kLineFloats) prefetchFar(ahead + line);
       ahead += kRunFloats;
     }
-    sums.template extend<kRound, kPacked>(a, aRow, aDepth, b, bDepth);
+    sums.template extend<kRound, kFetches>(a, aRow, aDepth, b, bDepth);
   }
 #pragma GCC unroll 1
   while (unfetched > 0) fetchRow();
@@ -156,6 +158,7 @@ using TileKernel = void (*)(const Tile&);
 // kernels[step][rows - 1][vectors - 1]; tiles that no path asks for stay null.
 struct TileTable {
   TileKernel kernels[2][kTileRows][kMaxVectors];
+  TileKernel far[kTileRows][kTileVectors];  // of Step::depth, from half of kTileRows on
   // Of kTileRows.
   TileKernel packed[2][kTileVectors];
   TileKernel lookingAhead[2][kTileVectors];
@@ -166,6 +169,9 @@ template <int kRows, int kVectors>
 constexpr void fillTiles(TileTable* table) {
   table->kernels[0][kRows - 1][kVectors - 1] = tile<Step::row, kRows, kVectors>;
   table->kernels[1][kRows - 1][kVectors - 1] = tile<Step::depth, kRows, kVectors>;
+  if constexpr (kSweepRows > 0 && kRows >= kTileRows / 2 && kVectors <= kTileVectors) {
+    table->far[kRows - 1][kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::far>;
+  }
   if constexpr (kRows == kTileRows) {
     table->fetching[kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::fetching>;
     table->packed[0][kVectors - 1] = tile<Step::row, kRows, kVectors, Panel::packed>;

@@ -45,7 +45,7 @@ void shardTile(const ShardTile& t, RowsAhead* ahead) {
       for (int64_t line = 0; line < kTileColumns; line += kLineFloats) prefetchFar(next + line);
       next += ahead->stride;
     }
-    sums.template extend<kStepsPerFetch, true>(a, 1, aDepth, b, kColumns);
+    sums.template extend<kStepsPerFetch, kFetchesPacked>(a, 1, aDepth, b, kColumns);
   }
   ahead->next = next;
 #pragma GCC unroll 1

@@ -5,13 +5,6 @@ constexpr int64_t kLineFloats = 16;  // of a line of the first cache
 
 inline int64_t lesser(int64_t x, int64_t y) { return x < y ? x : y; }
 
-// The first `count` elements, `fill` in the others.
-inline Vector loadPart(const float* from, int64_t count, float fill) {
-  float padded[kWidth];
-  for (int i = 0; i < kWidth; i++) padded[i] = i < count ? from[i] : fill;
-  return load(padded);
-}
-
 inline void storePart(float* to, Vector x, int64_t count) {
   float padded[kWidth];
   store(padded, x);

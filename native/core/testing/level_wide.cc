@@ -14,6 +14,7 @@ constexpr int kTileRows = 8;
 constexpr int kTileVectors = 3;
 constexpr int kThinRows = 3;
 constexpr int kThinVectors[] = {0, 8, 8, 8};
+constexpr int kSweepRows = 48;
 constexpr int kGroupVectors = 8;
 constexpr int kTransposeBlock = 8;
 
@@ -87,6 +88,8 @@ inline void transposeVectors(const float* from, int64_t stride, float* to, int64
     transposeBlock(from + i * stride, stride, to + i, toStride);
   }
 }
+
+#include "cpu/load_part.inc"
 
 #include "cpu/no_hints.inc"
 

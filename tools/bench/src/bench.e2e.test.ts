@@ -62,6 +62,7 @@ const CASES: readonly Case[] = [
   ['gemm', 'bf16-512', ['throughput'], /^sum -?\d+\.\d+ error 0\.0e\+0$/],
   ['gemm', 'bf16-1024-2t', ['throughput'], /^sum -?\d+\.\d+ error 0\.0e\+0$/],
   ['gemm', 'f32-m1', ['throughput'], /^sum -?\d+\.\d+ error \d\.\de-\d$/],
+  ['gemm', 'f32-m8', ['throughput'], /^sum -?\d+\.\d+ error \d\.\de-\d$/],
   ['gemm', 'f32-m32', ['throughput'], /^sum -?\d+\.\d+ error \d\.\de-\d$/],
   ['gemm', 'f32-m128', ['throughput'], /^sum -39\.721 error \d\.\de-\d$/],
   ['gossip', 'converge-100', ['periods', 'messages'], /^nodes 20$/],

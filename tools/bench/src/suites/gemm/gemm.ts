@@ -20,6 +20,7 @@ const SQUARES: readonly GemmWork[] = [
 ];
 const THIN: readonly GemmWork[] = [
   { m: 1, n: 1_024, products: 6_000, ...F32 },
+  { m: 8, n: 1_024, products: 1_200, ...F32 },
   { m: 32, n: 1_024, products: 400, ...F32 },
   { m: 128, n: 1_024, products: 120, ...F32 },
 ];

@@ -122,6 +122,9 @@ describe('a checkpoint', () => {
     expect(() => tape.gradients({ losses: both.losses, of: [w], edges: [0, 4] })).toThrow(
       'checkpoint has no gradient rule for a value inside it that is read outside',
     );
+    expect(() => tape.gradients({ losses: result, of: [inside] })).toThrow(
+      `checkpoint has no gradient rule for value ${inside.id}, which is inside it`,
+    );
     expect(() => tape.checkpoint(() => tape.matmul(x, tape.parameter([4, 4])))).toThrow(
       'checkpoint: a value of role parameter is made inside it, and would be made again',
     );

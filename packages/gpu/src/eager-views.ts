@@ -1,6 +1,7 @@
 import type { Op, Program, Slot, ValueId, ValueSpec } from './contract.js';
 import { isContiguous, layoutsOf } from './layout.js';
 import { elementCount } from './shape.js';
+import type { Tensor } from './tensor.js';
 import type { View } from './view.js';
 import { viewFields } from './view.js';
 
@@ -17,6 +18,13 @@ export interface Storage {
 export interface Launch {
   readonly program: Program;
   readonly bindings: readonly Slot[];
+}
+
+/** Nobody could read an output that is not among `outputs`. */
+export function withOutputs(program: Program, outputs: readonly Tensor[]): Program {
+  const kept = new Set(outputs.map(({ id }) => id));
+  const isOther = (id: ValueId): boolean => program.values[id]?.role === 'output' && !kept.has(id);
+  return { values: asTemporaries(program, isOther), ops: program.ops };
 }
 
 /** An input that is a view becomes the result of a `view` of its slot, which is a new input. */

@@ -64,8 +64,27 @@ describe('run', () => {
 
   test('takes nothing for elements that cannot be read', () => {
     const { eager, allocated } = fixture();
-    expect(() => eager.tensor([2], [1, 2n] as never)).toThrow(/BigInt/);
+    expect(() => eager.tensor([2], [1, 2n] as never))
+      .toThrow('tensor: an element is a bigint, needed is a number');
+    expect(() => eager.tensor([2], [1, null] as never, 'bool'))
+      .toThrow('tensor: an element is null, needed is a number');
     expect(allocated()).toBe(0);
+  });
+
+  test('gives what is returned, whatever else was marked as an output', () => {
+    const { eager } = fixture();
+    const x = eager.tensor([2], [1, 2]);
+    const y = eager.run([x], (tape, a) => square(tape, tape.output(square(tape, a))));
+    expect([...eager.read(y)]).toEqual([1, 16]);
+    expect(eager.live).toBe(2);
+  });
+
+  test.for(['input', 'parameter'] as const)('refuses a new %s, which has no numbers', (role) => {
+    const { eager } = fixture();
+    const x = eager.tensor([2], [1, 2]);
+    expect(() => eager.run([x], (tape, a) => tape.add(a, tape[role]([2]))))
+      .toThrow(`run: tape.${role} made (2), which has no numbers: give it among the inputs`);
+    expect(eager.live).toBe(1);
   });
 
   test('computes one result or several, which are tensors of their own', () => {
@@ -252,6 +271,19 @@ describe('EAGER-2, KERNELS-A1: scope', () => {
     const [model] = kept;
     expect(eager.read(model?.weights.get('w')?.velocity ?? x)[1]).toBe(4);
     expect(() => eager.read([...lost][0] as EagerTensor)).toThrow(GPU_STALE);
+  });
+
+  test.for<[string, object, PropertyKey, boolean]>([
+    ['under a symbol', {}, Symbol('w'), true],
+    ['under a symbol of a list', [], Symbol('w'), true],
+    ['as a field of a function', () => 0, 'w', true],
+    ['as a field of a map', new Map(), 'w', true],
+    ['as a field that is not enumerable', {}, 'w', false],
+  ])('keeps what it returns %s', ([, holder, key, enumerable]) => {
+    const { eager } = fixture();
+    eager.scope(() =>
+      Object.defineProperty(holder, key, { value: eager.tensor([], [1]), enumerable }));
+    expect(eager.live).toBe(1);
   });
 
   test('that throws frees all, as does one whose body is asynchronous', () => {

@@ -1,9 +1,9 @@
 import { checkArgument } from './argument-check.js';
 import { CompiledPrograms } from './compiled-programs.js';
-import type { Backend, DType, Shape, Slot } from './contract.js';
+import type { Backend, DType, Program, Shape, Slot } from './contract.js';
 import { castElements, conversionOf } from './cpu/plain-cast.js';
 import type { Launch, Storage } from './eager-views.js';
-import { bindInputs, shareOutputs } from './eager-views.js';
+import { bindInputs, shareOutputs, withOutputs } from './eager-views.js';
 import { GpuError } from './errors.js';
 import { fuseMaps } from './fuse-maps.js';
 import { operandsOf } from './operands.js';
@@ -62,8 +62,8 @@ export interface Eager {
   read(tensor: EagerTensor): Float32Array | Int32Array | Uint8Array;
   /**
    * Runs `body` and frees the tensors that it made, except those that it returns: a tensor, or
-   * tensors in arrays, maps, sets and fields of objects that are not private, at any depth. They
-   * belong to the scope around this one. Scopes nest.
+   * tensors in arrays, maps, sets and own fields of objects and functions that are not private, at
+   * any depth. They belong to the scope around this one. Scopes nest.
    * @throws GpuError GPU_PROGRAM_INVALID for a body that returns a promise
    */
   scope<Result>(body: () => Result): Result;
@@ -110,7 +110,11 @@ class EagerTensors implements Eager {
       const message = `tensor: ${elements.length} elements for ${formatShape(shape)}`;
       throw new GpuError('GPU_SHAPE_MISMATCH', message);
     }
-    if (elements.length > 0) checkArgument('tensor: an element', elements[0], 'a number');
+    // Those of a typed array are all of one type.
+    const checked = ArrayBuffer.isView(elements) ? Math.min(elements.length, 1) : elements.length;
+    for (let at = 0; at < checked; at += 1) {
+      checkArgument('tensor: an element', elements[at], 'a number');
+    }
     if (dtype === 'bf16' || dtype === 'f16') {
       return this.scope(() => this.run([this.tensor(shape, elements)], (tape, a) =>
         tape.cast(a, dtype)));
@@ -141,7 +145,8 @@ class EagerTensors implements Eager {
     const results = resultsOf(recorded);
     const unique = [...new Set(results)];
     const outputs = unique.map((result) => outputOf(tape, result));
-    const program = tape.program();
+    const program = withOutputs(tape.program(), outputs);
+    checkGiven(program, symbols.length);
     const foreign = symbols.find((_, index) => !this.#made.has(inputs[index] as EagerTensor));
     if (foreign !== undefined) {
       const reader = program.ops.find((op) => operandsOf(op).reads.includes(foreign.id));
@@ -301,17 +306,31 @@ function outputOf(tape: Tape, result: Tensor): Tensor {
   }
 }
 
+/** @param given how many of the first values have numbers. */
+function checkGiven({ values }: Program, given: number): void {
+  const made = values.slice(given).find(({ role, part }) =>
+    part === undefined && (role === 'input' || role === 'parameter'));
+  if (made === undefined) return;
+  const message = `run: tape.${made.role} made ${formatShape(made.shape)}, which has no numbers: ` +
+    'give it among the inputs';
+  throw new GpuError('GPU_PROGRAM_INVALID', message);
+}
+
 /** All objects in what a scope returns, its tensors among them. */
 function objectsIn(result: unknown): ReadonlySet<unknown> {
   const found = new Set<object>();
   const add = (part: unknown): void => {
-    if (typeof part === 'object' && part !== null && !ArrayBuffer.isView(part)) found.add(part);
+    const isObject = typeof part === 'function' || (typeof part === 'object' && part !== null);
+    if (isObject && !ArrayBuffer.isView(part)) found.add(part);
   };
   add(result);
   // A set's iterator comes to what is added meanwhile.
   for (const object of found) {
-    const isCollection = object instanceof Map || object instanceof Set;
-    for (const part of isCollection ? object : Object.values(object)) add(part);
+    if (object instanceof Map || object instanceof Set) for (const part of object) add(part);
+    for (const part of Object.values(object)) add(part);
+    // By descriptors, since getters of a prototype would throw. A long list has many keys.
+    const keysOf = Array.isArray(object) ? Object.getOwnPropertySymbols : Reflect.ownKeys;
+    for (const key of keysOf(object)) add(Object.getOwnPropertyDescriptor(object, key)?.value);
   }
   return found;
 }

@@ -203,3 +203,11 @@ describe('a gradient by a computed value', () => {
     expect(byLogits?.[0]).toBeCloseTo(1 / (1 + Math.E), 6);
   });
 });
+
+test('logits without the batch are refused over several shards, also where gradients start', () => {
+  const tape = createTape();
+  const [logits, labels] = [tape.parameter([2, 3]), tape.input([2], 'i32')];
+  const { losses } = tape.softmaxCrossEntropy(logits, labels, { scale: 1 });
+  expect(() => tape.gradients({ losses, of: [logits], edges: [0, 1, 2] }))
+    .toThrow('has no gradient rule for a parameter in the place of a batch over several shards');
+});

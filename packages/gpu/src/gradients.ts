@@ -121,8 +121,9 @@ function start(walk: Walk, value: Tensor, isAsked: boolean): void {
   const op = ops[at];
   // Times ones they are themselves.
   const isWhole = around === undefined && op?.kind === 'softmaxCrossEntropy' && op.losses === id;
-  if (isWhole && !isAsked) flow(op.logits, tensorOf(op.gradient));
-  else flow(id, tape.map(ONE, [value])[0] as Tensor); // one result
+  if (isWhole && !isAsked && (shards === 1 || isOfBatch(op.logits))) {
+    flow(op.logits, tensorOf(op.gradient));
+  } else flow(id, tape.map(ONE, [value])[0] as Tensor); // one result
 }
 
 /** Adds what flows to a value, or to what it is a part of, to what was found for it. */

@@ -5,7 +5,7 @@ export type { ConvolutionOptions, ImageTape, WindowOptions } from './convolution
 export { counterNormal, counterRandom, counterUniform, MAX_COORDINATES } from './counter-random.js';
 export { crossEntropy } from './cross-entropy.js';
 export type { CrossEntropyOptions } from './cross-entropy.js';
-export { cpu } from './cpu/cpu.js';
+export { cpu, cpuTemporaryBytes } from './cpu/cpu.js';
 export { cpuDefaults, resolveCpuOptions } from './cpu/options.js';
 export type { CpuOptions, ResolvedCpuOptions } from './cpu/options.js';
 export { canRunWasm } from './cpu/wasm-kernels.js';

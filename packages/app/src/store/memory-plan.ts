@@ -8,7 +8,7 @@
  */
 import { ARENA_BYTES_MAX } from '@ganglion/memory';
 import type { Block } from '@ganglion/memory';
-import { byteLength } from '@ganglion/gpu';
+import { byteLength, cpuTemporaryBytes } from '@ganglion/gpu';
 import type { Op, Program } from '@ganglion/gpu/contract';
 
 import { AppError } from '../errors.js';
@@ -191,13 +191,13 @@ function placeOutputs(
 function backendBytes({ stage, update, chunks }: KernelPrograms): number {
   const forwards = new Set(chunks.map(({ forward }) => forward.program));
   const programs = [stage.program, update.program, ...forwards];
-  const temporaries = programs.map(temporaryBytes);
-  // A program is compiled again before the one that it replaces is released.
-  return temporaries.reduce((sum, bytes) => sum + bytes, Math.max(...temporaries));
+  // A program that finds no room beside the one that it replaces is given that one's.
+  return programs.reduce((sum, program) => sum + cpuTemporaryBytes(program), 0);
 }
 
 function scratchBytes(program: Program): number {
-  const needs = program.ops.map((op) => waitingBytes(program, op) + windowBytes(program, op));
+  const needs = program.ops.map((op) =>
+    waitingBytes(program, op) + windowBytes(program, op) + keyBytes(program, op));
   // Scratch that grows is taken beside the one before it, and a gap too small for it.
   return 3 * needs.reduce((most, bytes) => Math.max(most, bytes), 0);
 }
@@ -215,18 +215,13 @@ function windowBytes(program: Program, op: Op): number {
   return byteLength([filter?.shape.at(-2) ?? 0], WIDE);
 }
 
+/** Attention holds the keys and values of one head of one sample: less than those with queries. */
+function keyBytes(program: Program, op: Op): number {
+  if (op.kind !== 'attention') return 0;
+  return byteLength(program.values[op.qkv]?.shape.slice(1) ?? [], WIDE) / op.heads;
+}
+
 function valueBytes(program: Program, value: number): number {
   const spec = program.values[value];
   return spec === undefined ? 0 : byteLength(spec.shape, spec.dtype);
-}
-
-/**
- * Bytes of a program's temporaries if none shared memory, and those of bf16 were widened too: at
- * least what a backend takes.
- */
-function temporaryBytes({ values }: Program): number {
-  return values
-    .filter(({ role, part }) => role === 'temporary' && part === undefined)
-    .flatMap((value) => (value.dtype === 'bf16' ? [value, { ...value, dtype: WIDE }] : [value]))
-    .reduce((bytes, { shape, dtype }) => bytes + alignUp(byteLength(shape, dtype)), 0);
 }

@@ -1,12 +1,15 @@
-import { createHostArena } from '@ganglion/memory';
+import { cpu } from '@ganglion/gpu';
+import { createAllocator, createHostArena } from '@ganglion/memory';
 import { describe, expect, it } from 'vitest';
 
+import { characters } from '../datasets/characters.js';
 import { clusters } from '../datasets/clusters.js';
 import { defineTraining } from '../definition/definition.js';
 import type { TrainingDefinition, TrainingOptions } from '../definition/definition.js';
 import { sequential } from '../definition/layers.js';
 import { adamW, crossEntropy, sgd } from '../definition/optimizers.js';
 import { relu } from '../layers/activations.js';
+import { gpt } from '../layers/gpt.js';
 import { conv2d, flatten, reshape } from '../layers/image.js';
 import { linear } from '../layers/linear.js';
 import { referenceRun } from '../testing/reference-run.js';
@@ -96,6 +99,31 @@ describe('run plan', () => {
     });
     const { losses } = await referenceRun({ definition, kernels: 1, steps: 1 });
     expect(losses[0]).toBeCloseTo(Math.log(3), 5);
+  });
+
+  it('counts temporaries as they share memory, so that checkpoints make room', () => {
+    const [context, text] = [256, 'abc'.repeat(10_000)];
+    const sizeOf = (batch: number, checkpoint: boolean): number => planRun(define({
+      model: () => gpt({ vocabulary: 3, context, layers: 6, heads: 6, size: 384, checkpoint }),
+      data: characters({ text, context, heldOut: 40 }),
+      batch,
+    }), 1).sizeBytes;
+    expect(sizeOf(64, true)).toBeLessThan(sizeOf(64, false) / 2);
+  });
+
+  it('has room for the keys of a long sample in WebAssembly', () => {
+    const [context, size] = [8_192, 128];
+    const { programs, blocks, sizeBytes } = planRun(define({
+      model: () => gpt({ vocabulary: 2, context, layers: 1, heads: 1, size }),
+      data: characters({ text: 'ab'.repeat(context), context }),
+      batch: 1,
+      shards: 1,
+    }), 1);
+    const arena = createHostArena({ id: 0, sizeBytes });
+    const own = blocks.kernels[0]?.device;
+    const allocator = createAllocator({ arena, offset: own?.offset, sizeBytes: own?.sizeBytes });
+    const backend = cpu()({ arenas: [arena], allocator });
+    for (const { stage } of programs) expect(() => backend.compile(stage.program)).not.toThrow();
   });
 
   it('refuses a run over the limit of one arena', () => {

@@ -1,5 +1,6 @@
 import type { Allocator, Block, HostArena } from '@ganglion/memory/contract';
 import { MemoryError } from '@ganglion/memory/contract';
+import { placeTemporaries } from '../binding/placement.js';
 import type { BackendParts } from '../binding/program-backend.js';
 import { ProgramBackend } from '../binding/program-backend.js';
 import type { Taken } from '../binding/runner.js';
@@ -39,6 +40,20 @@ export function cpu(options: CpuOptions = {}): BackendFactory<'cpu'> {
   return Object.freeze(Object.assign(create, { backendName: 'cpu' as const }));
 }
 
+/**
+ * Bytes that the temporaries of a program take of the allocator at most when `cpu` compiles it,
+ * with native kernels or without.
+ * @param program valid.
+ */
+export function cpuTemporaryBytes(program: Program): number {
+  const plain = rewritten(program);
+  return Math.max(...[plain, fuseResiduals(plain)].map((run) => placeTemporaries(run).sizeBytes));
+}
+
+function rewritten(program: Program): Program {
+  return widenFactors(viewsInPlace(program, { dtypes: DTYPES, mapStepMax: 1 }));
+}
+
 function partsOf(
   { arenas, allocator }: BackendComponents,
   options: ResolvedCpuOptions,
@@ -66,10 +81,8 @@ function partsOf(
     write: ({ bytes }, from, offsetBytes) => bytes.set(from, offsetBytes),
     read: ({ bytes }, into, offsetBytes) =>
       into.set(bytes.subarray(offsetBytes, offsetBytes + into.byteLength)),
-    rewrite: (program) => {
-      const widened = widenFactors(viewsInPlace(program, { dtypes: DTYPES, mapStepMax: 1 }));
-      return kernels === undefined ? widened : fuseResiduals(widened);
-    },
+    rewrite: (program) =>
+      kernels === undefined ? rewritten(program) : fuseResiduals(rewritten(program)),
     createRunner: (program: Program): CpuRunner =>
       kernels === undefined
         ? createPlainRunner(program, plain)

@@ -89,12 +89,24 @@ describe('the definition hash', () => {
   });
 });
 
+function castTo(dtype: 'bf16' | 'f32'): Layer {
+  return { kind: dtype, description: {}, parameters: [], build: (on, x) => on.cast(x, dtype) };
+}
+
 describe('layers', () => {
   it('refuses a layer that uses other parameters than it declares', () => {
     const { build } = linear(4, 3);
     const liar: Layer = { kind: 'liar', description: {}, parameters: [], build };
     expect(() => planRun(define({ model: () => sequential(liar) }), 1)).toThrow(
       'layer liar-0 declares the parameters none and uses weight (4, 3), bias (3)');
+  });
+
+  it('gives a layer the dtype that the one before it has made', () => {
+    const half = [linear(4, 3), castTo('bf16')];
+    const planWith = (last: Layer): unknown =>
+      planRun(define({ model: () => sequential(...half, last) }), 1);
+    expect(() => planWith(castTo('f32'))).not.toThrow();
+    expect(() => planWith(linear(3, 3))).toThrow(/^layer linear-2: .*bf16/);
   });
 
   it('APP_RUN_TOO_LARGE: refuses a run over the limit of an arena', () => {

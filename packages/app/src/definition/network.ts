@@ -1,6 +1,7 @@
 /** A definition's model as the run needs it: recorded segments and named parameters. Pure. */
 import { GpuError, recordSegment } from '@ganglion/gpu';
 import type { GpuErrorCode, ParameterNumbers, Segment } from '@ganglion/gpu';
+import type { DType } from '@ganglion/gpu/contract';
 
 import { AppError } from '../errors.js';
 import type { TrainingDefinition } from './definition.js';
@@ -43,7 +44,7 @@ export function recordNetwork(definition: TrainingDefinition): Network {
   for (const [index, layer] of layers.entries()) {
     const segment = recordLayer(layer, names[index] ?? '', input);
     segments.push(segment);
-    input = { shape: segment.outputShape, elements: segment.outputDtype === 'i32' ? 'i32' : 'f32' };
+    input = { shape: segment.outputShape, elements: segment.outputDtype ?? 'f32' };
   }
   const needed = [...labelShape, classes].join(', ');
   if (input.shape.join(', ') !== needed) {
@@ -65,7 +66,7 @@ export function indexLimit({ segments: [first] }: Network): number {
 /** What one sample is when it comes to a layer. */
 export interface LayerInput {
   readonly shape: readonly number[];
-  readonly elements: 'f32' | 'i32';
+  readonly elements: DType;
 }
 
 /** Parameters that are not another layer's, in order, and which of them each layer has. */

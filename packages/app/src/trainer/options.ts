@@ -123,6 +123,7 @@ export function resolveTrainOptions(options: TrainOptions): ResolvedTrainOptions
     Object.entries(options).filter(([, value]) => value !== undefined),
   );
   const resolved: ResolvedTrainOptions = { ...trainDefaults, ...given };
+  requireTypes(resolved);
   const { workers, threads, epochs, device, checkpointEveryMs, kills } = resolved;
   if (workers !== undefined) requireInteger('workers', workers, { min: 1, max: WORKERS_MAX });
   requireInteger('threads', threads, { min: 1, max: THREADS_MAX });
@@ -148,4 +149,16 @@ export function resolveTrainOptions(options: TrainOptions): ResolvedTrainOptions
     throw new AppError('APP_OPTION_INVALID', message);
   }
   return resolved;
+}
+
+/** What types say, for callers without them. */
+function requireTypes({ observer, signal, name = '', runs }: ResolvedTrainOptions): void {
+  const wrong = [
+    typeof observer?.onEvent !== 'function' && 'observer has no function onEvent',
+    signal !== undefined && typeof signal?.aborted !== 'boolean' &&
+      'signal is none, such as that of an AbortController',
+    typeof name !== 'string' && 'name is no string',
+    typeof runs !== 'string' && 'runs is no string',
+  ].find((text) => text !== false);
+  if (wrong !== undefined) throw new AppError('APP_OPTION_INVALID', wrong);
 }

@@ -8,6 +8,16 @@ const GPT = new URL('../../dist/fixtures/tiny-gpt.js', import.meta.url);
 const native = 'data:text/javascript,export const native = () => ({ kernels: { run() {} } })';
 
 test.each([
+  [{ observer: () => 0 }, 'observer has no function onEvent'],
+  [{ signal: new AbortController() }, 'signal is none, such as that of an AbortController'],
+  [{ name: 5 }, 'name is no string'],
+  [{ runs: new URL('file:///runs') }, 'runs is no string'],
+])('refuses %o of a caller without types', (options, message) => {
+  expect(() => resolveTrainOptions(options as never))
+    .toThrow(expect.objectContaining({ code: 'APP_OPTION_INVALID', message }));
+});
+
+test.each([
   { workers: 1, threads: 1, lends: false },
   { workers: 2, threads: 1, lends: true },
   { workers: 2, threads: 2, lends: true },

@@ -13,7 +13,7 @@ const DOTS: readonly (readonly [number, number])[] = [
 ];
 
 /** The middle of one digit as five lines of ten characters. */
-function digitLines(pixels: Float32Array): readonly string[] {
+function digitLines(pixels: ArrayLike<number>): readonly string[] {
   const lines: string[] = [];
   for (let top = MARGIN; top < SIDE - MARGIN; top += DOTS.length) {
     let line = '';

@@ -4,7 +4,10 @@ import type { Behaviour, ReplyKind, ScalarKind, ValueKind } from '@ganglion/acto
 import { textOf } from '@ganglion/runtime';
 
 import type { Dataset, DatasetMemory } from '../contract.js';
+import type { TrainingDefinition } from '../definition/definition.js';
+import { hashDefinition } from '../definition/hash.js';
 import { loadDefinition } from '../definition/load-definition.js';
+import { recordNetwork } from '../definition/network.js';
 import { AppError } from '../errors.js';
 import { labelsPerSample, wrongLabel } from '../labels.js';
 import { SampleOrder } from '../sample-order.js';
@@ -20,6 +23,8 @@ export interface DataArguments {
   /** URL of the training script. */
   readonly module: string;
   readonly blocks: StoreBlocks;
+  /** Of the definition that the run was planned for. */
+  readonly definitionHash: string;
   /** Elements of samples are indices below it, unless it is Infinity. */
   readonly indexLimit: number;
 }
@@ -47,8 +52,9 @@ export const DatasetActor: Behaviour<DatasetMessages, DataArguments> =
     },
   });
 
-async function loadInto(store: Store, { module, indexLimit }: DataArguments): Promise<LoadAnswer> {
-  const { data, loss } = await loadDefinition(module);
+async function loadInto(store: Store, args: DataArguments): Promise<LoadAnswer> {
+  const { module, indexLimit } = args;
+  const { data, loss } = await loadPlanned(args);
   const memory = dataMemory(store);
   memory.labels.fill(-1);
   try {
@@ -64,6 +70,15 @@ async function loadInto(store: Store, { module, indexLimit }: DataArguments): Pr
   const message = `sample ${sample} has the label ${memory.labels[wrong]}, it must be from 0 to ` +
     `${data.classes - 1}`;
   throw new AppError('APP_DATA_INVALID', message);
+}
+
+/** Else the run would train on what its memory and its hash were not made for. */
+async function loadPlanned({ module, definitionHash }: DataArguments): Promise<TrainingDefinition> {
+  const definition = await loadDefinition(module);
+  if (hashDefinition(definition, recordNetwork(definition)) === definitionHash) return definition;
+  const message = `${module} gives another definition on a worker thread: does it read ` +
+    'Math.random or process.argv, or was it changed since this process imported it?';
+  throw new AppError('APP_DEFINITION_INVALID', message);
 }
 
 function requireIndices({ count }: Dataset, { indices }: DatasetMemory, limit: number): void {

@@ -19,9 +19,8 @@ export interface LayerArguments {
   readonly index: number;
   /** Of one sample. */
   readonly input: LayerInput;
+  /** With no parameters but its own. */
   readonly blocks: StoreBlocks;
-  /** Indices of its parameters in the store. */
-  readonly parameters: readonly number[];
 }
 
 /** How a layer stands. */
@@ -62,18 +61,16 @@ export const LayerActor: Behaviour<LayerMessages, LayerArguments> =
         message.reply(self.state.segment);
       },
       statistics: (self, message) => {
-        const { blocks, parameters, contributed } = self.state;
+        const { blocks, contributed } = self.state;
         const store = Store.attach(self.arenas, blocks);
-        message.reply({ rms: rootMeanSquares(store, parameters), contributed });
+        message.reply({ rms: rootMeanSquares(store), contributed });
       },
     },
   });
 
-function rootMeanSquares(store: Store, indices: readonly number[]): readonly number[] {
+function rootMeanSquares(store: Store): readonly number[] {
   const { parameters } = store.generationOf(store.committed);
-  return indices.map((index) => {
-    const block = parameters[index];
-    if (block === undefined) throw new RangeError(`the store has no parameter ${index}`);
+  return parameters.map((block) => {
     const values = store.f32(block);
     let sum = 0;
     for (const weight of values) sum += weight * weight;

@@ -13,7 +13,7 @@ import type { Loss, Optimizer } from './optimizers.js';
 
 /** What a training script says. */
 export interface TrainingOptions {
-  /** Called once on every thread that needs the model. */
+  /** Called wherever the model is needed, on any thread; gives the same one each time. */
   readonly model: () => Model;
   readonly loss: Loss;
   readonly optimizer: Optimizer;

@@ -13,6 +13,7 @@ import { OptimizerActor } from '../actors/optimizer.js';
 import { indexLimit } from '../definition/network.js';
 import type { LayerInput } from '../definition/network.js';
 import { AppError } from '../errors.js';
+import type { GenerationBlocks, StoreBlocks } from '../store/memory-plan.js';
 import type { RunPlan } from '../store/run-plan.js';
 import type { ChosenDevice } from './choose-device.js';
 
@@ -85,7 +86,8 @@ function gpuSupervisor({ plan, device }: RunTreeOptions): Spec {
 }
 
 function dataSupervisor({ plan, module, workers }: RunTreeOptions): Spec {
-  const args = { module, blocks: plan.blocks, indexLimit: indexLimit(plan.network) };
+  const { blocks, definitionHash, network } = plan;
+  const args = { module, blocks, definitionHash, indexLimit: indexLimit(network) };
   const worker = workers - 1;
   return supervisor({
     children: [
@@ -98,12 +100,9 @@ function dataSupervisor({ plan, module, workers }: RunTreeOptions): Spec {
 function modelSupervisor({ plan, module, workers }: RunTreeOptions): Spec {
   const { network, shape, sizes, blocks } = plan;
   const layers = network.names.map((name, index) => {
-    const { inputShape = [], inputDtype } = network.segments[index] ?? {};
-    const elements = inputDtype === 'i32' ? 'i32' : 'f32';
-    const input: LayerInput = { shape: inputShape, elements };
-    const parameters = [...network.parameters.keys()]
-      .filter((at) => network.parameters[at]?.layer === index);
-    const args = { module, index, input, blocks, parameters };
+    const { inputShape = [], inputDtype = 'f32' } = network.segments[index] ?? {};
+    const input: LayerInput = { shape: inputShape, elements: inputDtype };
+    const args = { module, index, input, blocks: blocksOfLayer(plan, index) };
     return child(name, LayerActor, args, { worker: index % workers });
   });
   const optimizer = child(shape.optimizer.kind, OptimizerActor, { shape, sizes, blocks }, {
@@ -115,4 +114,14 @@ function modelSupervisor({ plan, module, workers }: RunTreeOptions): Spec {
       child('optimizer', supervisor({ children: [optimizer] })),
     ],
   });
+}
+
+/** Those of all parameters for every layer would grow with the square of the layers. */
+function blocksOfLayer({ network, blocks }: RunPlan, layer: number): StoreBlocks {
+  const own = ({ parameters }: GenerationBlocks): GenerationBlocks => ({
+    parameters: parameters.filter((_, at) => network.parameters[at]?.layer === layer),
+    states: [],
+  });
+  const [even, odd] = blocks.generations;
+  return { ...blocks, generations: [own(even), own(odd)], resident: undefined, kernels: [] };
 }

@@ -15,6 +15,7 @@ const OTHER = new URL('../../dist/fixtures/other.js', HERE);
 const GPT = new URL('../../dist/fixtures/tiny-gpt.js', HERE);
 const DIVERGING = new URL('../../dist/fixtures/diverging.js', HERE);
 const WRONG_LOADS = new URL('../../dist/fixtures/wrong-loads.js', HERE);
+const EXTREMES = new URL('../../dist/fixtures/extremes.js', HERE);
 const STEPS = 240;
 
 let runs = '';
@@ -68,6 +69,7 @@ describe('a supervised run', { tags: 'long' }, () => {
     expect([...heldOut.predictions]).toEqual(alone.predictions);
     expect(summary?.accuracy).toBe(alone.accuracy);
     expect([restarts, heldOut.labels.length]).toEqual([1, 40 * 8]);
+    expect(heldOut.samples.slice(1, 8)).toEqual(heldOut.labels.slice(0, 7));
     expect(alone.accuracy).toBeGreaterThan(0.6);
   });
 
@@ -115,6 +117,20 @@ describe('a supervised run', { tags: 'long' }, () => {
     const lines = await metricsOf('relink');
     const linked = lines.reduce((sum, line) => sum + Number(line['linked'] ?? 0), 0);
     expect(linked).toBeGreaterThanOrEqual(2);
+  });
+
+  it('links a stage again whose temporaries have room only once', async () => {
+    const kills = [{ child: 'Model/layers/linear-0', atStep: 1 }];
+    const options = { workers: 1, name: 'tight', epochs: 2, kills };
+    const { result } = await run(options, new URL('?wide', EXTREMES));
+    expect(result.summary).toMatchObject({ steps: 4, restarts: 1 });
+  });
+
+  it('takes as many layers as a model may have', async () => {
+    const { result } = await run({ workers: 2, name: 'deep' }, new URL('?deep', EXTREMES));
+    expect(result.step).toBe(2);
+    const { weightRms } = (await metricsOf('deep')).at(-1) ?? {};
+    expect(Object.values(weightRms ?? {}).flat()).toHaveLength(512);
   });
 
   it('NUMERICS-N4: logs the same steps and losses in every run', async () => {
@@ -341,6 +357,8 @@ describe('bad input', () => {
       'APP_SHAPE_MISMATCH', /linear-1: linear\(9, 4\) is given .* \(20\), it takes/],
     ['wrong-index', new URL('?index', WRONG_LOADS),
       'APP_DATA_INVALID', /sample 3 has the index 5, it must be from 0 to 4/],
+    ['unsteady', new URL('?unsteady', EXTREMES),
+      'APP_DEFINITION_INVALID', /gives another definition on a worker thread/],
     ['no-file', new URL('?throws', WRONG_LOADS),
       'APP_DATA_INVALID', /^the data cannot be loaded: .*no such file: cats.csv/],
     ['wrong-labels', new URL('../../dist/fixtures/wrong-labels.js', HERE),

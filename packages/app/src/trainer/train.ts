@@ -41,7 +41,8 @@ export interface TrainResult {
  * the signal came while the data were loaded.
  */
 export interface HeldOut {
-  readonly samples: Float32Array;
+  /** As the dataset's `elements` are. */
+  readonly samples: Float32Array | Int32Array;
   readonly labels: Int32Array;
   /** Samples. */
   readonly count: number;
@@ -243,13 +244,14 @@ function restartsIn({ kind, restarts, children }: ActorInfo): number {
 }
 
 function resultOf(
-  { folder, plan }: Setup,
+  { folder, plan, definition }: Setup,
   store: Store,
   tree: ActorInfo,
   summary: TrainSummary | undefined,
 ): TrainResult {
   const { data, predictions } = store.blocks;
   const { training, sampleSize, labelsPerSample } = plan.sizes;
+  const samples = store[definition.data.elements ?? 'f32'](data.samples);
   return {
     summary,
     step: store.committed,
@@ -257,7 +259,7 @@ function resultOf(
     tree,
     heldOut: {
       count: plan.shape.heldOut,
-      samples: store.f32(data.samples).subarray(training * sampleSize),
+      samples: samples.subarray(training * sampleSize),
       labels: store.i32(data.labels).subarray(training * labelsPerSample),
       predictions: store.i32(predictions),
     },

@@ -170,9 +170,10 @@ function deliver(walk: Walk, { id, shape }: Tensor, sum: boolean): Tensor {
   }
   const gradient = found.get(id);
   if (gradient === undefined) {
-    const around = recorded.groups.find(({ from, to, result }) => result.id !== id &&
-      recorded.ops.slice(from, to).some((op) => operandsOf(op).writes.includes(id)));
-    if (around !== undefined) notSupported(around.name, `value ${id}, which is inside it`);
+    const around = spanAt(recorded.groups, walk.writers.get(id) ?? -1);
+    if (around !== undefined && around.result.id !== id) {
+      notSupported(around.name, `value ${id}, which is inside it`);
+    }
     throw new GpuError('GPU_PROGRAM_INVALID', `the losses do not depend on parameter ${id}`);
   }
   if (summed.has(id)) return gradient;

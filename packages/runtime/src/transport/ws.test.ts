@@ -140,9 +140,10 @@ describe('wsTransport addresses and options', () => {
     'ws://127.0.0.1:0?q', 'ws://127.0.0.1:99999',
   ])('RUNTIME_TRANSPORT_ADDRESS: %j', async (address) => {
     const transport = wsTransport();
+    const shown = address.replace('a:b', '…').replace('?q', '?…');
     await expect(transport.listen(address, observer)).rejects.toMatchObject({
       code: 'RUNTIME_TRANSPORT_ADDRESS',
-      message: `${address.replace('a:b', '…')} is not ws://host:port with a port up to 65535`,
+      message: `${shown} is not ws://host:port with a port up to 65535`,
     });
     await expect(transport.connect(address, observer())).rejects.toMatchObject({
       code: 'RUNTIME_TRANSPORT_ADDRESS',

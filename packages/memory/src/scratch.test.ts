@@ -7,8 +7,8 @@ describe('a scratch arena', () => {
     expect([1, 16, 17, 1, 0].map((size) => scratch.allocate(size)))
       .toEqual([64, 80, 96, SCRATCH_FULL, 128]);
     expect(scratch.usedBytes).toBe(64);
-    expect([Number.NaN, -17].map((size) => scratch.allocate(size)))
-      .toEqual([SCRATCH_FULL, SCRATCH_FULL]);
+    expect([Number.NaN, -1, -17].map((size) => scratch.allocate(size)))
+      .toEqual([SCRATCH_FULL, SCRATCH_FULL, SCRATCH_FULL]);
   });
 
   it('SCRATCH-3: takes back what came after a mark, or everything', () => {

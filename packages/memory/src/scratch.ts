@@ -69,7 +69,7 @@ class Bump implements Scratch {
     const at = this.#used;
     const taken = Math.ceil(sizeBytes / SCRATCH_ALIGN_BYTES) * SCRATCH_ALIGN_BYTES;
     // Written so that NaN does not fit.
-    if (!(taken >= 0 && at + taken <= this.sizeBytes)) return SCRATCH_FULL;
+    if (!(sizeBytes >= 0 && at + taken <= this.sizeBytes)) return SCRATCH_FULL;
     this.#used = at + taken;
     return this.#offset + at;
   }

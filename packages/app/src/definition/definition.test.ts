@@ -135,6 +135,11 @@ describe('a model', () => {
       .toThrow('argument 1 of sequential is no layer, such as relu() gives');
   });
 
+  it.each(['my layer', 'a/b', '', 'k'.repeat(61), undefined])('of kind %j is refused', (kind) => {
+    expect(() => sequential(relu(), { ...relu(), kind: kind as string }))
+      .toThrow(`the kind of argument 1 of sequential is ${JSON.stringify(kind)}, it must have`);
+  });
+
   it('may share the table of a layer that is a checkpoint', () => {
     const table = embedding({ count: 3, size: 4 });
     const model = (): Model => sequential(checkpoint(table), unembedding(table));

@@ -38,7 +38,7 @@ export interface ParameterDefinition {
 
 /** One layer of a model. */
 export interface Layer {
-  /** Names the layer in the tree and in checkpoints: letters, digits and dashes. */
+  /** Names the layer in the tree and in checkpoints: 1 to 60 characters, no space or slash. */
   readonly kind: string;
   /** What it was made with. The definition's hash has its operations and parameters instead. */
   readonly description: Plain;
@@ -59,14 +59,21 @@ export interface Model {
 
 /** Layers that one model may have. */
 export const MAX_LAYERS = 256;
+/** With a dash and the layer's index it is the id of a supervisor's child. */
+const KIND = /^[^/\s\p{Surrogate}]{1,60}$/u;
 
 /** @throws AppError APP_OPTION_INVALID for no layer, too many, or what is none. */
 export function requireLayers(owner: string, layers: readonly Layer[]): void {
   requireInteger(`layers of ${owner}`, layers.length, { min: 1, max: MAX_LAYERS });
-  const wrong = layers.findIndex((layer) => typeof layer?.build !== 'function');
-  if (wrong < 0) return;
-  const message = `argument ${wrong} of ${owner} is no layer, such as relu() gives`;
-  throw new AppError('APP_OPTION_INVALID', message);
+  for (const [index, layer] of layers.entries()) {
+    const argument = `argument ${index} of ${owner}`;
+    if (typeof layer?.build !== 'function')
+      throw new AppError('APP_OPTION_INVALID', `${argument} is no layer, such as relu() gives`);
+    if (typeof layer.kind === 'string' && KIND.test(layer.kind)) continue;
+    const message = `the kind of ${argument} is ${JSON.stringify(layer.kind)}, it must have 1 to ` +
+      '60 characters and no space or slash';
+    throw new AppError('APP_OPTION_INVALID', message);
+  }
 }
 
 /** @throws AppError as `requireLayers` */

@@ -134,7 +134,7 @@ export function resolveTrainOptions(options: TrainOptions): ResolvedTrainOptions
   }
   requireInteger('kills', kills.length, { min: 0, max: KILLS_MAX });
   for (const kill of kills as readonly PlannedKill[]) {
-    requireInteger('atStep of a kill', kill.atStep, { min: 0, max: Number.MAX_SAFE_INTEGER });
+    requireInteger('atStep of a kill', kill?.atStep, { min: 0, max: Number.MAX_SAFE_INTEGER });
     if (typeof kill.child !== 'string') {
       const message = `child of a kill is ${String(kill.child)}, it must be a path in the tree`;
       throw new AppError('APP_OPTION_INVALID', message);

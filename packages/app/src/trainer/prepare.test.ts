@@ -12,6 +12,7 @@ test.each([
   [{ signal: new AbortController() }, 'signal is none, such as that of an AbortController'],
   [{ name: 5 }, 'name is no string'],
   [{ runs: new URL('file:///runs') }, 'runs is no string'],
+  [{ kills: [null] }, expect.stringContaining('atStep of a kill is undefined')],
 ])('refuses %o of a caller without types', (options, message) => {
   expect(() => resolveTrainOptions(options as never))
     .toThrow(expect.objectContaining({ code: 'APP_OPTION_INVALID', message }));

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 
 import { crc32c } from './crc32c.js';
 import {
@@ -134,6 +134,18 @@ describe('scanLog', () => {
     bytes.set(logHeader(1));
     writeRecord(bytes.subarray(LOG_HEADER_BYTES), other, { salt: 1, index: 0, batchStart: 0 });
     expect((await scanLog('log', sourceOf(bytes.subarray(0, -1)))).offsets).toEqual([]);
+  });
+
+  it('reads a torn payload of small integers once, though they look like headers', async () => {
+    const payload = new Uint8Array(new Uint32Array(4_096).fill(100).buffer);
+    const bytes = new Uint8Array(LOG_HEADER_BYTES + RECORD_HEADER_BYTES + payload.length);
+    bytes.set(logHeader(salt));
+    writeRecord(bytes.subarray(LOG_HEADER_BYTES), payload, { salt, index: 0, batchStart: 0 });
+    const source = sourceOf(bytes.subarray(0, -1));
+    const read = vi.spyOn(source, 'read');
+    expect((await scanLog('log', source)).offsets).toEqual([]);
+    const readBytes = read.mock.calls.reduce((sum, [, length]) => sum + length, 0);
+    expect(readBytes).toBeLessThan(2 * bytes.length);
   });
 
   it('takes zeros after the last record as torn', async () => {

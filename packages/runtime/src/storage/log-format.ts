@@ -2,7 +2,7 @@
  * The bytes of a log: a header, then records of a record header and a payload. All numbers are
  * little-endian.
  *
- *     log header     'GLOG0002', u32 salt, u32 CRC-32C of these
+ *     log header     'GLOG0003', u32 salt, u32 CRC-32C of these
  *     record header  u32 payload length, u32 index, u32 index of the first record of its batch,
  *                    u32 CRC-32C of these and the payload, going on from the salt
  *
@@ -11,12 +11,13 @@
  * failed record, that had been synced, and the log is corrupt; otherwise a crash tore the batch,
  * and its beginning is what is left of it. The log header cannot be torn: a new log is a file that
  * is replaced whole. The salt is random, so that no bytes within a torn payload, whoever chose
- * them, pass for a later record.
+ * them, pass for a later record. Both indices are stored XOR the salt, or a payload of small
+ * integers would look like a header at every word, and each would cost a checksum.
  */
 import { RuntimeError } from '../errors.js';
 import { crc32c } from './crc32c.js';
 
-const LOG_MAGIC = new TextEncoder().encode('GLOG0002');
+const LOG_MAGIC = new TextEncoder().encode('GLOG0003');
 export const LOG_HEADER_BYTES = 16;
 export const RECORD_HEADER_BYTES = 16;
 /** Payloads above this are never written, so a length above it is no length. */
@@ -77,12 +78,16 @@ async function readSalt(name: string, source: ByteSource): Promise<number> {
   throw new RuntimeError('RUNTIME_LOG_CORRUPT', message);
 }
 
+function indexAt(view: DataView, offset: number, salt: number): number {
+  return (view.getUint32(offset, true) ^ salt) >>> 0;
+}
+
 /** Writes a record at the start of `target`; returns the bytes that it takes. */
 export function writeRecord(target: Uint8Array, payload: Uint8Array, place: RecordPlace): number {
   const view = new DataView(target.buffer, target.byteOffset, RECORD_HEADER_BYTES);
   view.setUint32(0, payload.length, true);
-  view.setUint32(4, place.index, true);
-  view.setUint32(8, place.batchStart, true);
+  view.setUint32(4, place.index ^ place.salt, true);
+  view.setUint32(8, place.batchStart ^ place.salt, true);
   const checked = crc32c(target.subarray(0, CHECKED_HEADER_BYTES), place.salt);
   view.setUint32(CHECKED_HEADER_BYTES, crc32c(payload, checked), true);
   target.set(payload, RECORD_HEADER_BYTES);
@@ -100,9 +105,9 @@ export async function readRecord(
   const header = await source.read(offset, RECORD_HEADER_BYTES);
   const view = new DataView(header.buffer, header.byteOffset, RECORD_HEADER_BYTES);
   const length = view.getUint32(0, true);
-  const batchStart = view.getUint32(8, true);
+  const batchStart = indexAt(view, 8, salt);
   const stored = view.getUint32(CHECKED_HEADER_BYTES, true);
-  if (view.getUint32(4, true) !== index || batchStart > index) return undefined;
+  if (indexAt(view, 4, salt) !== index || batchStart > index) return undefined;
   if (length > RECORD_BYTES_CEILING || length > source.size - start) return undefined;
   const checked = crc32c(header.subarray(0, CHECKED_HEADER_BYTES), salt);
   const payload = await source.read(start, length);
@@ -122,8 +127,8 @@ async function hasLaterBatch(
     const view = new DataView(bytes.buffer);
     const candidates = Math.min(SEARCH_BYTES, length - RECORD_HEADER_BYTES + 1);
     for (let offset = 0; offset < candidates; offset += 1) {
-      const index = view.getUint32(offset + 4, true);
-      const batchStart = view.getUint32(offset + 8, true);
+      const index = indexAt(view, offset + 4, salt);
+      const batchStart = indexAt(view, offset + 8, salt);
       // Most bytes are told from a header by these two comparisons.
       const indexMax = failed + 1 + (at + offset - from) / RECORD_HEADER_BYTES;
       if (batchStart <= failed || batchStart > index || index > indexMax) continue;

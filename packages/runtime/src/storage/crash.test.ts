@@ -96,6 +96,10 @@ class ForgetfulDisk implements Files {
     this.#call();
   }
 
+  async realPath(path: string): Promise<string> {
+    return path;
+  }
+
   async syncFolder(folder: string): Promise<void> {
     this.#call();
     for (const path of this.#durable.keys()) {
@@ -252,6 +256,7 @@ function fillUpOnWrite(disk: ForgetfulDisk): Files {
     link: (from, to) => disk.link(from, to),
     remove: (path) => disk.remove(path),
     makeFolder: () => disk.makeFolder(),
+    realPath: (path) => disk.realPath(path),
     syncFolder: (path) => disk.syncFolder(path),
     listFiles: () => disk.listFiles(),
   };

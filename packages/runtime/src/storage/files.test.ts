@@ -1,9 +1,9 @@
 import { constants } from 'node:fs';
-import promises, { mkdtemp, rm } from 'node:fs/promises';
+import promises, { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 
@@ -36,4 +36,19 @@ it.each(['open', 'read'])('LOG-1: if a direct %s is refused, batches are synced'
   const later = await nodeStorage({ root }).openLog('log');
   expect(later.length).toBe(2);
   await later.close();
+});
+
+it('a list opens no folder that cannot hold what is asked for: it may be forbidden', async () => {
+  const root = await mkdtemp(join(tmpdir(), 'ganglion-files-'));
+  onTestFinished(() => rm(root, { recursive: true }));
+  const storage = nodeStorage({ root });
+  for (const name of ['raft/log-1', 'rafts/a']) await storage.replace(name, Uint8Array.of(1));
+  await mkdir(join(root, 'lost+found'));
+  const readdir = vi.spyOn(promises, 'readdir');
+  syncBuiltinESMExports();
+  const opened = () => readdir.mock.calls.splice(0).map(([path]) => relative(root, String(path)));
+  expect(await storage.list('raft/log-')).toEqual(['raft/log-1']);
+  expect(opened()).toEqual(['', 'raft']);
+  expect(await storage.list('')).toEqual(['raft/log-1', 'rafts/a']);
+  expect(opened().toSorted()).toEqual(['', 'raft', 'rafts']);
 });

@@ -3,9 +3,9 @@
  * them fail or be the last before a crash.
  */
 import { constants, writeSync } from 'node:fs';
-import { link, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
+import { link, mkdir, open, readdir, realpath, rename, rm, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
-import { dirname, join, relative, sep } from 'node:path';
+import { dirname, join } from 'node:path';
 
 import { BLOCK_BYTES, directFile, pageAligned } from './direct-file.js';
 import type { OpenFile } from './open-file.js';
@@ -28,8 +28,13 @@ export interface Files {
   makeFolder(path: string): Promise<void>;
   /** Resolves when the folder's entries are on stable storage. */
   syncFolder(path: string): Promise<void>;
-  /** Paths relative to `path` of all files below it; none if it is not there. */
-  listFiles(path: string): Promise<readonly string[]>;
+  /** The path of what is there, without symbolic links. */
+  realPath(path: string): Promise<string>;
+  /**
+   * Paths relative to `path` of the files below it, also through symbolic links; none if it is not
+   * there. What `isWanted` refuses, by such a path, is not looked at.
+   */
+  listFiles(path: string, isWanted: (name: string) => boolean): Promise<readonly string[]>;
 }
 
 const FLAGS: Readonly<Record<OpenMode, string>> = Object.freeze({
@@ -97,6 +102,32 @@ async function syncFolder(path: string): Promise<void> {
   }
 }
 
+function unlessMissing(error: unknown): undefined {
+  if (!isMissing(error)) throw error;
+}
+
+/** @param above real paths of the folders that have led here: a link may lead back to one */
+async function filesIn(
+  root: string,
+  folder: string,
+  isWanted: (name: string) => boolean,
+  above: readonly string[],
+): Promise<string[]> {
+  const path = join(root, folder);
+  const real = await realpath(path).catch(unlessMissing);
+  if (real === undefined || above.includes(real)) return [];
+  const found: string[][] = [];
+  for (const entry of await readdir(path, { withFileTypes: true }).catch(unlessMissing) ?? []) {
+    const name = folder + entry.name;
+    if (!isWanted(name)) continue;
+    const kind = entry.isSymbolicLink() ? await stat(join(root, name)).catch(unlessMissing) : entry;
+    if (kind?.isFile()) found.push([name]);
+    if (!kind?.isDirectory()) continue;
+    found.push(await filesIn(root, `${name}/`, isWanted, [...above, real]));
+  }
+  return found.flat();
+}
+
 /** Node's file system. */
 export const nodeFiles: Files = Object.freeze({
   rename,
@@ -138,15 +169,6 @@ export const nodeFiles: Files = Object.freeze({
       await syncFolder(folder);
     }
   },
-  listFiles: async (path: string) => {
-    try {
-      const entries = await readdir(path, { recursive: true, withFileTypes: true });
-      return entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => (
-        relative(path, join(parentPath, name)).replaceAll(sep, '/')
-      ));
-    } catch (error) {
-      if (isMissing(error)) return [];
-      throw error;
-    }
-  },
+  realPath: (path: string) => realpath(path),
+  listFiles: (path: string, isWanted: (name: string) => boolean) => filesIn(path, '', isWanted, []),
 });

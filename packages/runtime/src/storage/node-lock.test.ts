@@ -1,8 +1,10 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 
 import type { LockAttempt, Random } from '../contract.js';
 import { seededRandom } from '../random.js';
@@ -66,6 +68,7 @@ class SteppedFiles {
         contents.delete(path);
       },
       makeFolder: step,
+      realPath: async (path) => path,
       rename: refuse,
       syncFolder: refuse,
       listFiles: refuse,
@@ -241,6 +244,35 @@ describe('locks between processes', () => {
     expect(birthOf(process.pid)).toMatch(/^[\da-f-]{36}\/\d+$/);
     expect(birthOf(process.pid)).not.toBe(birthOf(process.ppid));
     expect(birthOf(NO_PID)).toBe('');
+  });
+
+  it.runIf(process.platform === 'linux')('LOCK-2: a zombie has ended', async () => {
+    // The child ends when its parent has become `sleep`, which waits for nobody.
+    const child = '(until grep -q sleep /proc/$$/comm; do :; done) & echo $!; exec sleep 60';
+    const parent = spawn('sh', ['-c', child]);
+    onTestFinished(() => void parent.kill());
+    const pid = Number(await once(parent.stdout, 'data'));
+    await expect.poll(() => readFile(`/proc/${pid}/stat`, 'latin1')).toContain(') Z ');
+    await writeFile(join(root, 'lock'), `${pid} ${nodeProcesses.birthOf(pid)}\n`);
+    expect((await nodeStorage({ root }).lock('lock')).kind).toBe('taken');
+  });
+
+  it('LOCK-1: a process has it once, by whichever path it comes to the folder', async () => {
+    await symlink(root, join(root, 'link'));
+    const [near, far] = [nodeStorage({ root }), nodeStorage({ root: join(root, 'link') })];
+    const first = await far.lock('lock');
+    expect([first.kind, (await near.lock('lock')).kind]).toEqual(['taken', 'held']);
+    if (first.kind === 'taken') await first.release();
+    expect((await near.lock('lock')).kind).toBe('taken');
+  });
+
+  it('leaves nothing behind on a full disk', async () => {
+    const full = new Error('no space left');
+    const open: Files['open'] = async (...given) =>
+      ({ ...await nodeFiles.open(...given), write: () => Promise.reject(full) });
+    await expect(storageOn({ ...nodeFiles, open }, { root }).lock('lock'))
+      .rejects.toMatchObject({ cause: full });
+    expect(await readdir(root)).toEqual([]);
   });
 
   it('leaves nothing behind but the lock, and that no longer than it is taken', async () => {

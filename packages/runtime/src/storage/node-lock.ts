@@ -36,8 +36,8 @@ interface Holder {
 /** Ids have at most seven digits on Linux and ten elsewhere. */
 const HOLDER = /^([1-9]\d{0,9})(?: (\S+))?\n$/;
 const HOLDER_BYTES_MAX = 128;
-/** Of the fields behind the name in /proc/PID/stat: `starttime`, the 22nd in proc(5). */
-const START_FIELD = 19;
+/** Of the fields behind the name in /proc/PID/stat: the 3rd, 20th and 22nd in proc(5). */
+const FIELD = Object.freeze({ state: 0, threads: 17, start: 19 });
 /** A guard is stale if its holder was killed in the moment of a removal: two in a row, hardly. */
 const GUARDS_MAX = 4;
 /** Each attempt after the first follows the release of another holder. */
@@ -45,7 +45,7 @@ const ATTEMPTS_MAX = 100;
 
 /** One lock, to be taken once. */
 export class ProcessLock {
-  readonly #path: string;
+  #path: string;
   readonly #files: Files;
   readonly #processes: Processes;
   #isTaken = false;
@@ -59,11 +59,14 @@ export class ProcessLock {
   /** Resolves with the id of the process that has it, or `undefined` when it is taken. */
   async take(): Promise<number | undefined> {
     const { locks, pid } = this.#processes;
+    const folder = dirname(this.#path);
+    await this.#files.makeFolder(folder);
+    // The table must know the lock under one path, by whichever links one comes to it.
+    this.#path = join(await this.#files.realPath(folder), basename(this.#path));
     if (locks.has(this.#path)) return pid;
     locks.add(this.#path);
     let holder: number | undefined;
     try {
-      await this.#files.makeFolder(dirname(this.#path));
       holder = await this.#takeFile(this.#path, GUARDS_MAX);
       this.#isTaken = holder === undefined;
     } finally {
@@ -115,11 +118,7 @@ export class ProcessLock {
     await this.#files.remove(candidate);
     const file = await this.#files.open(candidate, 'create');
     try {
-      await file.write(new TextEncoder().encode(`${line}\n`), 0);
-    } finally {
-      await file.close();
-    }
-    try {
+      await file.write(new TextEncoder().encode(`${line}\n`), 0).finally(file.close);
       return await this.#files.link(candidate, path);
     } finally {
       await this.#files.remove(candidate);
@@ -151,6 +150,23 @@ export class ProcessLock {
   }
 }
 
+function statusOf(pid: number): readonly string[] {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
+  // The name, in brackets, may have spaces and brackets of its own.
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
+
+/** A process that has ended takes signals until its parent waits for it, which may be never. */
+function isZombie(pid: number): boolean {
+  try {
+    const status = statusOf(pid);
+    // The state is the first thread's; another may still be in a write.
+    return status[FIELD.state] === 'Z' && Number(status[FIELD.threads]) <= 1;
+  } catch {
+    return false; // no Linux, or the process is hidden
+  }
+}
+
 /** The processes of this machine; those of another that shares the folder look like ended ones. */
 export const nodeProcesses: Processes = Object.freeze({
   pid: process.pid,
@@ -158,17 +174,15 @@ export const nodeProcesses: Processes = Object.freeze({
   isAlive: (pid: number) => {
     try {
       process.kill(pid, 0);
-      return true;
     } catch (error) {
-      return (error as NodeJS.ErrnoException).code === 'EPERM';
+      if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
     }
+    return !isZombie(pid);
   },
   birthOf: (pid: number) => {
     try {
       const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
-      const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-      // The name, in brackets, may have spaces and brackets of its own.
-      return `${boot}/${stat.slice(stat.lastIndexOf(')') + 2).split(' ')[START_FIELD]}`;
+      return `${boot}/${statusOf(pid)[FIELD.start]}`;
     } catch {
       return ''; // no Linux, or the process is hidden
     }

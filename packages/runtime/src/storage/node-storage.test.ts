@@ -1,4 +1,6 @@
-import { mkdtemp, open, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import {
+  mkdir, mkdtemp, open, readdir, readFile, rm, symlink, truncate, writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 
@@ -52,6 +54,18 @@ describe('nodeStorage', () => {
     expect(nodeStorage({ root: resolve('runs') }).place).toBe('runs');
     expect(nodeStorage({ root: '.' }).place).toBe(process.cwd());
     expect(nodeStorage({ root: '..' }).place).toBe(dirname(process.cwd()));
+  });
+
+  it('lists what it reads through links, and goes round no circle of them', async () => {
+    const storage = nodeStorage({ root: join(root, 'run') });
+    await storage.replace('own', bytes('x'));
+    await mkdir(join(root, 'disk'));
+    const links = { moved: '../disk', twin: 'own', circle: '.', broken: 'none' };
+    for (const [name, target] of Object.entries(links))
+      await symlink(target, join(root, 'run', name));
+    await storage.replace('moved/a', bytes('x'));
+    expect(await storage.list('moved/')).toEqual(['moved/a']);
+    expect(await storage.list('')).toEqual(['moved/a', 'own', 'twin']);
   });
 
   it('leaves no temporary file behind, and lists none that a crash left', async () => {

@@ -14,7 +14,7 @@ import { isMissing, nodeFiles } from './files.js';
 import type { Files, OpenMode } from './files.js';
 import type { OpenFile } from './open-file.js';
 import { logHeader } from './log-format.js';
-import { requireName } from './names.js';
+import { isName, requireName } from './names.js';
 import { nodeProcesses, ProcessLock } from './node-lock.js';
 import type { Processes } from './node-lock.js';
 import { openNodeLog } from './node-log.js';
@@ -117,10 +117,13 @@ class NodeStorage implements Storage {
   }
 
   async list(prefix: string): Promise<readonly string[]> {
+    // The root may have folders of others that cannot be read, as a volume has `lost+found`.
+    const isWanted = (name: string): boolean =>
+      isName(name) && (name.startsWith(prefix) || prefix.startsWith(`${name}/`));
     try {
-      const names = await this.#files.listFiles(this.#root);
+      const names = await this.#files.listFiles(this.#root, isWanted);
       return names
-        .filter((name) => name.startsWith(prefix) && !/(^|\/)\./.test(name))
+        .filter((name) => name.startsWith(prefix))
         .toSorted((a, b) => (a < b ? -1 : Number(a > b)));
     } catch (cause) {
       throw this.#failed(prefix, cause);

@@ -95,9 +95,11 @@ export class Lowering {
   #object(value: object, depth: number): unknown {
     this.#enter(depth);
     const prototype: unknown = Object.getPrototypeOf(value);
-    if (prototype === Object.prototype || prototype === null) {
+    if (prototype === Object.prototype) {
       return this.#record(value as Record<string, unknown>, depth);
     }
+    // Of any but a plain object the writer would call the field `toJSON`.
+    if (prototype === null) return this.#record({ ...value }, depth);
     if (prototype === Array.prototype) return this.#array(value as unknown[], depth);
     if (prototype === Map.prototype) return this.#map(value as Map<unknown, unknown>, depth + 1);
     if (prototype === Set.prototype) {

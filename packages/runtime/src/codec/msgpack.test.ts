@@ -93,6 +93,10 @@ describe('CODEC-1: values come back equal', () => {
     expect(roundTrip(bare)).toStrictEqual({ a: 1 });
   });
 
+  it('also one with the key toJSON', () => {
+    expect(roundTrip(Object.assign(Object.create(null), { toJSON: 1 }))).toEqual({ toJSON: 1 });
+  });
+
   it('a hole in an array comes back as undefined', () => {
     // oxlint-disable-next-line no-sparse-arrays -- the hole is what is tested
     expect(roundTrip([1, , 3])).toStrictEqual([1, undefined, 3]);
@@ -197,6 +201,13 @@ describe('limits', () => {
     expect(() => small.encode(tooDeep)).toThrow(coded('RUNTIME_CODEC_LIMIT'));
     const bytes = codec.encode(tooDeep);
     expect(() => small.decode(bytes)).toThrow(coded('RUNTIME_CODEC_LIMIT'));
+  });
+
+  it('RUNTIME_CODEC_UNSUPPORTED: an array whose memory was transferred', () => {
+    const array = new Uint8Array(8);
+    structuredClone(array, { transfer: [array.buffer] });
+    expect(() => codec.encode([array])).toThrow(coded('RUNTIME_CODEC_UNSUPPORTED'));
+    expect(roundTrip([1])).toEqual([1]);
   });
 
   it('RUNTIME_CODEC_LIMIT: a cycle is deeper than every limit', () => {

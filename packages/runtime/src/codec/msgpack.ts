@@ -152,7 +152,14 @@ class MsgpackCodec implements Codec {
 
   #write(value: unknown, gaps: Gap[] | undefined): Uint8Array {
     const lowered = new Lowering(this.#options, this.#byPrototype, gaps).lower(value, 0);
-    const packed = this.#packr.pack(lowered, RESET_BUFFER_MODE);
+    let packed: Uint8Array;
+    try {
+      packed = this.#packr.pack(lowered, RESET_BUFFER_MODE);
+    } catch (cause) {
+      // Such as an array whose memory was transferred.
+      const message = `the value cannot be encoded: ${String(cause)}`;
+      throw new RuntimeError('RUNTIME_CODEC_UNSUPPORTED', message, { cause });
+    }
     this.#checkSize(packed.length);
     return new Uint8Array(packed.buffer, packed.byteOffset, packed.length);
   }

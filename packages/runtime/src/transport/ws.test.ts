@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { connect as connectSocket } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { connect as connectSocket, Socket } from 'node:net';
+import type { AddressInfo } from 'node:net';
 
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 
 import { listening, observer, rawServer } from '../fixtures/transport-observer.js';
@@ -117,6 +117,19 @@ describe('wsTransport against peers that misbehave', () => {
     connection.close();
     await expect(client.closed).resolves.toBe(undefined);
     for (const socket of server.clients) socket.terminate();
+  });
+
+  it('ends a peer that does not read with one error, not one for each waiting write', async () => {
+    const { listener, server, accepted } = await wsListening({ closeTimeoutMs: 20 });
+    const stranger = new WebSocket(listener.address);
+    onTestFinished(() => stranger.terminate());
+    await once(stranger, 'open');
+    stranger.pause();
+    const destroy = vi.spyOn(Socket.prototype, 'destroy');
+    (await accepted).close();
+    await expect(server.closed).resolves.toBe(undefined);
+    const errors = destroy.mock.calls.flat();
+    expect(errors).toContainEqual(expect.objectContaining({ code: 'RUNTIME_CONNECTION_CLOSED' }));
   });
 
   it('answers a request that is no upgrade with 426', async () => {

@@ -6,6 +6,7 @@
  */
 import { createServer } from 'node:http';
 import type { ClientRequest } from 'node:http';
+import type { Duplex } from 'node:stream';
 
 import { WebSocket, WebSocketServer } from 'ws';
 
@@ -34,11 +35,19 @@ class WsConnection implements Connection {
   readonly remote: string;
   readonly #socket: WebSocket;
   readonly #options: ResolvedOptions;
+  /** What the WebSocket writes to. */
+  readonly #stream: () => Duplex | null | undefined;
   #isClosing = false;
   #error: Error | undefined;
 
-  constructor(socket: WebSocket, remote: string, options: ResolvedOptions) {
+  constructor(
+    socket: WebSocket,
+    stream: () => Duplex | null | undefined,
+    remote: string,
+    options: ResolvedOptions,
+  ) {
     this.#socket = socket;
+    this.#stream = stream;
     this.remote = remote;
     this.#options = options;
     socket.on('error', (error) => {
@@ -75,6 +84,12 @@ class WsConnection implements Connection {
   close(): void {
     if (this.#isClosing) return;
     this.#isClosing = true;
+    if (this.#socket.readyState === WebSocket.CLOSED) return;
+    // Before the timer of ws, which gives no error: Node would make one for each write that waits,
+    // and hold up the thread for seconds.
+    const expire = (): void => void this.#stream()?.destroy(connectionClosed(this.remote));
+    const timer = setTimeout(expire, this.#options.closeTimeoutMs);
+    this.#socket.once('close', () => clearTimeout(timer));
     this.#socket.close(CLOSE.normal);
   }
 
@@ -144,7 +159,8 @@ class WsTransport implements Transport {
       }
       listener.refuse(stream, 'protocol'); // unless what follows is an upgrade to WebSocket
       upgrade.handleUpgrade(request, stream, head, (socket) => {
-        const connection = new WsConnection(socket, listener.admit(stream), this.#options);
+        const name = listener.admit(stream);
+        const connection = new WsConnection(socket, () => stream, name, this.#options);
         connection.attach(accept(connection));
       });
     });
@@ -163,7 +179,7 @@ class WsTransport implements Transport {
         followRedirects: false,
         finishRequest: (request) => void (upgrade = request.end()),
       });
-      const connection = new WsConnection(socket, address, this.#options);
+      const connection = new WsConnection(socket, () => upgrade?.socket, address, this.#options);
       const refuse = (cause: Error): void => {
         clearTimeout(timer);
         reject(connectionRefused(address, cause, security));

@@ -7,13 +7,16 @@
  * with the most gives way, so that a host that says nothing, however often, keeps no other out.
  */
 import assert from 'node:assert/strict';
+import { accessSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
+import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { createServer as createSecuredServer } from 'node:tls';
 
 import type { Listener, Refusals } from '../contract.js';
 import { RuntimeError } from '../errors.js';
+import { isMissing } from '../storage/files.js';
 import { withPort } from './addresses.js';
 import type { Place } from './addresses.js';
 import type { ResolvedOptions } from './options.js';
@@ -38,6 +41,18 @@ const NODE_BACKLOG = 511;
 
 function nameOf({ remoteAddress, remotePort }: Socket): string | undefined {
   return remoteAddress === undefined ? undefined : `${remoteAddress}:${remotePort ?? 0}`;
+}
+
+/** Node tells of a socket's folder that is missing as of one that is forbidden. */
+function obstacleAt(place: Place): string | undefined {
+  if (!('path' in place)) return undefined;
+  const folder = dirname(place.path);
+  try {
+    accessSync(folder);
+  } catch (error) {
+    if (isMissing(error)) return `there is no folder ${folder}`;
+  }
+  return undefined;
 }
 
 /** @param all one at least, the oldest first */
@@ -94,7 +109,7 @@ export class SocketListener implements Listener {
     await new Promise<void>((resolve, reject) => {
       // It stays: a connection that could not be accepted is told here too, and is its peer's loss.
       this.#server.on('error', (cause) => {
-        const message = `cannot listen on ${address}: ${cause.message}`;
+        const message = `cannot listen on ${address}: ${obstacleAt(place) ?? cause.message}`;
         reject(new RuntimeError('RUNTIME_TRANSPORT_ADDRESS', message, { cause }));
       });
       // A Unix socket refuses what its queue has no room for; TCP's peers would try again.

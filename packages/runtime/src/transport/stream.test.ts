@@ -276,6 +276,14 @@ describe('unixTransport', () => {
     expect([existsSync(path), existsSync(`${path}.lock`)]).toEqual([false, false]);
   });
 
+  it('RUNTIME_TRANSPORT_ADDRESS: says that a folder is missing, not forbidden', async () => {
+    const folder = place('none');
+    await expect(unixTransport().listen(`unix:${folder}/a`, observer)).rejects.toMatchObject({
+      code: 'RUNTIME_TRANSPORT_ADDRESS',
+      message: `cannot listen on unix:${folder}/a: there is no folder ${folder}`,
+    });
+  });
+
   it('RUNTIME_TRANSPORT_ADDRESS: leaves a file that is no socket', async () => {
     const path = place('file');
     writeFileSync(path, 'kept');

@@ -1,3 +1,4 @@
+import { withoutLogin } from '@ganglion/runtime';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { describe, expect, it } from 'vitest';
 import { dns, seedFile, seeds } from './discovery.js';
@@ -29,6 +30,15 @@ describe('discovery', () => {
   it('by a file leaves a login whole, so that errors can hide it', async () => {
     const file = seedFile('nodes', async () => 'tcp://me:sec#ret@a:1\t# old');
     expect(await file.find()).toEqual(['tcp://me:sec#ret@a:1']);
+  });
+
+  it.each([
+    ['tcp://me:sec #ret@a:1', 'tcp://…@a:1'],
+    ['me:s@c:1 #r #et@a:1', '…@a:1'],
+    ['tcp://a:1 # ask ada@shop', 'tcp://a:1'],
+    ['unix:/a #ada@shop', 'unix:/a'],
+  ])('by a file tells a password from a comment in %j', async (line, shown) => {
+    expect((await seedFile('nodes', async () => line).find()).map(withoutLogin)).toEqual([shown]);
   });
 });
 

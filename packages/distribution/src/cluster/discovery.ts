@@ -61,6 +61,13 @@ export function dns(host: string, port: number, options: DnsOptions = {}): Disco
 /** Reads a file as text. */
 type ReadFile = (path: string) => Promise<string>;
 
+/** Errors hide a login by its `@`, which must not go with what only looks like a comment. */
+function withoutComment(line: string): string {
+  const address = line.replace(/(^|\s)#.*/s, '').trim();
+  const isWhole = !address.includes(':') || /^unix:\/|^[^@]*:\d+$/.test(address);
+  return isWhole ? address : line.replace(/\s#[^@]*$/, '').trim();
+}
+
 /**
  * One address a line; a `#` that begins a word begins a comment, so that none cuts an address with
  * a login in two. The file may change at any time.
@@ -71,8 +78,7 @@ export function seedFile(
 ): Discovery {
   return {
     name: `the seeds in ${path}`,
-    find: async () => (await read(path)).split('\n')
-      .map((line) => line.replace(/(^|\s)#.*/, '').trim())
+    find: async () => (await read(path)).split('\n').map(withoutComment)
       .filter((line) => line !== ''),
   };
 }

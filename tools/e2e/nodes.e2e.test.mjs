@@ -106,6 +106,7 @@ test('other nodes reach a node at its --public address', LONG, async () => {
   const mapping = await faultyLink(second, (text) => void (passed += text));
   onTestFinished(mapping.stop);
   const b = await start('b', second, '--join', first, '--public', mapping.url);
+  await b.waitForOutput('stdout', `public     other nodes will connect to ${mapping.url}, which`);
   await b.waitForOutput('stdout', 'in the book: a, b\n');
   for (const service of ['cluster', 'actors']) expect(passed).toContain(service);
 });

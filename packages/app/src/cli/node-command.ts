@@ -71,7 +71,11 @@ export async function runNode(
     else if (event.kind === 'listening') listen = event.address;
     else tell(terminal, event);
   };
-  const { id, cluster, seeds = [] } = options;
+  const { id, cluster, seeds = [], publicAddress } = options;
+  if (publicAddress !== undefined) {
+    const text = `other nodes will connect to ${publicAddress}, which must lead here`;
+    terminal.labelled('public', text);
+  }
   if (seeds.length > 0) terminal.labelled('joining', `cluster ${cluster} at ${seeds.join(', ')}`);
   const system = await createNode({ ...options, system: { ...options.system, onEvent } });
   const stop = Promise.race([interrupted(end.signal), idle()]);

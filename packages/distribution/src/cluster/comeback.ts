@@ -1,7 +1,7 @@
 /** The wait of a node that has a cluster until this start of it is a member, and why that fails. */
 import { textOf } from '@ganglion/runtime';
 import { DistributionError } from '../errors.js';
-import { PATIENCE_MS } from './entrance.js';
+import { PATIENCE_MS, publicHint } from './entrance.js';
 import type { ClusterNodeParts } from './node-parts.js';
 
 /** See the file's header. */
@@ -54,14 +54,15 @@ export class Comeback {
   }
 
   #lateness(waitedMs: number): DistributionError {
-    const { options: { id, cluster, clock }, swim, seedList } = this.#parts;
+    const { options: { id, cluster, clock, publicAddress }, swim, seedList } = this.#parts;
     // One that has not come again in the second half of the wait is not what it was for.
     const refusal = this.#refusal;
     if (refusal && clock.monotonicMs() - refusal.atMs < waitedMs / 2) return refusal.error;
     const last = this.#failure === undefined ? '' : `; last: ${textOf(this.#failure)}`;
-    return new DistributionError('DISTRIBUTION_NO_QUORUM', swim.activeCount > 1
+    const what = swim.activeCount > 1
       ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join`
       : `no other member of the cluster ${cluster} has answered within ${waitedMs} ms; ` +
-        `asked: ${seedList.account}${last}`);
+        `asked: ${seedList.account}${last}`;
+    return new DistributionError('DISTRIBUTION_NO_QUORUM', what + publicHint(publicAddress));
   }
 }

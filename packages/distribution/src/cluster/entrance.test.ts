@@ -75,6 +75,22 @@ it('ENTRANCE-1: a seed that refuses the hello while discovery is asked is not ab
     .rejects.toMatchObject({ code: 'DISTRIBUTION_PROTOCOL_DIFFERS' });
 });
 
+it('a node whose public address leads elsewhere is told where the answers go', async () => {
+  const machines = new ClusterMachines({ joinMs: 5_000, discovery: seeds(['a']) });
+  await machines.pass(machines.join('a', { bootstrap: true }));
+  const hint = 'asked: the seeds a; answers go to the public address typo: does it lead here?';
+  await expect(machines.pass(machines.join('b', { publicAddress: 'typo' }))).rejects.toThrow(hint);
+});
+
+it('so is a member that comes back with one', async () => {
+  const machines = new ClusterMachines({ joinMs: 5_000, discovery: seeds(['a']) });
+  await machines.pass(machines.join('a', { bootstrap: true }));
+  await machines.pass(machines.join('b'));
+  await machines.crash('b');
+  await expect(machines.pass(machines.join('b', { publicAddress: 'typo' })))
+    .rejects.toThrow('; answers go to the public address typo: does it lead here?');
+});
+
 it('ENTRANCE-1: the first node founds while the name of the cluster has no record', async () => {
   const machines = new ClusterMachines({ bootstrap: true });
   const discovery = { name: 'dns', find: () => Promise.reject(new Error('ENOTFOUND shop')) };

@@ -7,7 +7,7 @@
  *   discovery fails, an address is none, or who is there refuses the handshake or is silent; and
  *   not after a member has told it of earlier starts.
  */
-import { RuntimeError, textOf } from '@ganglion/runtime';
+import { RuntimeError, textOf, withoutLogin } from '@ganglion/runtime';
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import type { ClusterMessage, RegistrySnapshot } from './messages.js';
@@ -20,6 +20,7 @@ import { Seekers } from './seekers.js';
 export interface EntranceParts {
   readonly disk: NodeDisk;
   readonly address: string;
+  readonly publicAddress?: string | undefined;
   readonly seedList: SeedList;
   /** Nodes that must have met to found a cluster. */
   readonly founders: number;
@@ -37,6 +38,12 @@ export interface EntranceParts {
 export const ASK_MS = 250;
 /** Nodes that are started together have met by then. */
 export const PATIENCE_MS = 3_000;
+
+/** The end of a sentence on a wait: questions arrive, whatever address they give for answers. */
+export function publicHint(publicAddress: string | undefined): string {
+  if (publicAddress === undefined) return '';
+  return `; answers go to the public address ${withoutLogin(publicAddress)}: does it lead here?`;
+}
 
 /** See the file's header. */
 export class Entrance {
@@ -184,7 +191,8 @@ export class Entrance {
       ? `${met} of the ${founders} nodes that are to found the cluster ${cluster} have met`
       : `no member of the cluster ${cluster} has answered`;
     return new DistributionError('DISTRIBUTION_CLUSTER_UNREACHABLE',
-      `${what} within ${waitedMs} ms; asked: ${seedList.account}${this.#failure}`);
+      `${what} within ${waitedMs} ms; asked: ${seedList.account}${this.#failure}` +
+        publicHint(this.#parts.publicAddress));
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Cache } from '@ganglion/runtime/contract';
 import type {
   Device, DeviceBuffer, DeviceFactory, DeviceLimits, Graph, KernelLaunch, LoadedKernel,
-  NativeDevice, NativeDriver, PeerCopy,
+  NativeDevice, NativeDeviceInfo, NativeDriver, PeerCopy,
 } from '../contract/device.js';
 import type { Kernel } from '../contract/kernel.js';
 import type { Tuning } from '../contract/tuning.js';
@@ -13,6 +13,7 @@ import {
   checkBufferSize, checkedGraph, checkKernelLimits, checkLaunches, checkRange,
 } from '../kernel/launch-check.js';
 import { cachedBuild } from './cached-build.js';
+import { LoopWatch } from './loop-watch.js';
 import { buildCode } from './refused-code.js';
 
 /** A device through a driver of the native addon: kernels become its language, launches words. */
@@ -30,6 +31,8 @@ export interface NativeDeviceOptions {
   writerFor(native: NativeDevice): KernelWriter;
   /** Makes the `tuning` of a device that was opened, which has these features. */
   tuningFor?(device: Device, features: readonly string[]): Tuning | undefined;
+  /** Whether a device needs a `LoopWatch`. */
+  cutsLoops?(info: NativeDeviceInfo): boolean;
   readonly cache?: Cache | undefined;
   /** Whether the driver has graphs, and they are to be used. */
   readonly graphs?: boolean;
@@ -96,6 +99,8 @@ function failureOf(driver: NativeDriver): string {
 
 interface Loaded {
   readonly kernel: Kernel;
+  /** Where it was built with one. */
+  readonly watch: LoopWatch | undefined;
 }
 
 export class OpenDevice implements Device {
@@ -112,6 +117,9 @@ export class OpenDevice implements Device {
   readonly #buffers = new Map<DeviceBuffer, { readonly sizeBytes: number }>();
   /** Those to which access is enabled. */
   readonly #peers = new WeakSet<Device>();
+  readonly #watch: LoopWatch | undefined;
+  /** The same, where it has launches that it has not found whole. */
+  #unchecked: LoopWatch | undefined;
   #words = new Uint32Array(1_024);
   #reals = new Float32Array(this.#words.buffer);
 
@@ -128,6 +136,7 @@ export class OpenDevice implements Device {
       ? (...code) => native.build(...code)
       : cachedBuild(native, options.cache);
     this.#write = this.#call(() => options.writerFor(native));
+    if (options.cutsLoops?.(native.info)) this.#watch = this.#call(() => new LoopWatch(native));
     this.tuning = options.tuningFor?.(this, native.info.features);
   }
 
@@ -156,22 +165,25 @@ export class OpenDevice implements Device {
 
   read(buffer: DeviceBuffer, offsetBytes: number, into: Uint8Array): void {
     checkRange(this.#sizeOf(buffer), offsetBytes, into.length);
+    this.#checkLoops();
     this.#call(() => this.#native.read(buffer, offsetBytes, into));
   }
 
   load(kernel: Kernel): LoadedKernel {
-    const code = this.#write(kernel);
+    const watched = this.#watch?.watched(kernel);
+    const built = watched ?? kernel;
+    const code = this.#write(built);
     checkKernelLimits(kernel, this.limits);
     const shape = {
       workgroup: kernel.workgroup,
-      buffers: kernel.memories.filter(({ space }) => space === 'device').length,
+      buffers: built.memories.filter(({ space }) => space === 'device').length,
       uniforms: kernel.uniforms.length,
       sharedBytes: kernel.source?.sharedBytes,
       tensorMaps: kernel.source?.tensorMaps,
     };
     const loaded = buildCode(kernel.name, code, () =>
       this.#call(() => this.#build(code, functionName(kernel.name), shape)));
-    this.#kernels.set(loaded, { kernel });
+    this.#kernels.set(loaded, { kernel, watch: watched && this.#watch });
     return loaded;
   }
 
@@ -186,6 +198,7 @@ export class OpenDevice implements Device {
   }
 
   synchronize(): void {
+    this.#checkLoops();
     this.#call(() => this.#native.synchronize());
   }
 
@@ -193,6 +206,12 @@ export class OpenDevice implements Device {
     this.#kernels.clear();
     this.#buffers.clear();
     this.#native.close();
+  }
+
+  #checkLoops(): void {
+    if (this.#unchecked === undefined) return;
+    this.#call(() => this.#unchecked?.check());
+    this.#unchecked = undefined;
   }
 
   #import(bytes: Uint8Array): DeviceBuffer {
@@ -249,7 +268,11 @@ export class OpenDevice implements Device {
 
   /** Writes a launch from word `at` on, and returns where the next begins. */
   #encode({ kernel, groups, buffers, uniforms }: KernelLaunch, at: number): number {
-    const length = at + 4 + 2 * buffers.length + uniforms.length;
+    const loaded = this.#kernels.get(kernel);
+    const watch = loaded?.watch;
+    const parts = watch === undefined ? buffers : [...buffers, { buffer: watch.buffer, first: 0 }];
+    this.#unchecked ??= watch;
+    const length = at + 4 + 2 * parts.length + uniforms.length;
     if (length > this.#words.length) {
       const larger = new Uint32Array(2 * length);
       larger.set(this.#words);
@@ -259,11 +282,11 @@ export class OpenDevice implements Device {
     const words = this.#words;
     let next = at;
     for (const word of [kernel, ...groups]) words[next++] = word;
-    for (const { buffer, first } of buffers) {
+    for (const { buffer, first } of parts) {
       words[next++] = buffer;
       words[next++] = first;
     }
-    const types = this.#kernels.get(kernel)?.kernel.uniforms ?? [];
+    const types = loaded?.kernel.uniforms ?? [];
     uniforms.forEach((uniform, index) => {
       if (types[index]?.type === 'f32') this.#reals[next++] = uniform;
       else words[next++] = uniform;

@@ -135,3 +135,29 @@ test('an option that there is not is refused', () => {
   const message = 'vulkan has no option queue; its options are driver, device, cache';
   expect(() => vulkan(options)).toThrow(message);
 });
+
+test.for(['read', 'synchronize'] as const)('a long loop runs to its end, or %s fails', (wait) => {
+  const opened = vulkanDevice({ driver })();
+  onTestFinished(() => opened.close());
+  const kernel = opened.load(defineKernel({
+    name: 'count',
+    workgroup: [1],
+    buffers: { last: { type: 'u32', access: 'write' } },
+    uniforms: { to: 'u32' },
+  }, (k, { buffers, uniforms: { to } }) => k.loop({ to }, (at) => k.store(buffers.last, 0, at))));
+  const buffer = opened.allocate(4);
+  const lastOf = (to: number): unknown => {
+    const last = new Uint32Array(1);
+    opened.launch([{ kernel, groups: [1, 1, 1], buffers: [{ buffer, first: 0 }], uniforms: [to] }]);
+    try {
+      opened[wait](buffer, 0, new Uint8Array(4));
+    } catch (error) {
+      return error;
+    }
+    opened.read(buffer, 0, new Uint8Array(last.buffer));
+    return last[0];
+  };
+  expect(lastOf(65_000)).toBe(64_999);
+  const failure = expect.objectContaining({ code: 'GPU_DEVICE_FAILED' });
+  expect(lastOf(70_000)).toBeOneOf([69_999, failure]);
+});

@@ -23,6 +23,7 @@ export function vulkanDevice(options: DriverOptions): DeviceFactory {
   return nativeDevice({
     backend: 'vulkan',
     ...resolveDriverOptions('vulkan', options),
+    cutsLoops: ({ name }) => name.startsWith('llvmpipe'),
     writerFor: (native) => {
       exact ??= exactOn(native);
       const { features, subgroupSize } = native.info;

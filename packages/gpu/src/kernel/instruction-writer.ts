@@ -19,10 +19,12 @@ const reals = new Float32Array(words.buffer);
 export class InstructionWriter implements KernelBuilder {
   readonly #workgroup: readonly number[];
   #block: Instruction[] = [];
-  #made = 0;
+  #made: number;
 
-  constructor(workgroup: readonly number[]) {
+  /** @param made values of the instructions that these will follow. */
+  constructor(workgroup: readonly number[], made = 0) {
     this.#workgroup = workgroup;
+    this.#made = made;
   }
 
   get body(): readonly Instruction[] {

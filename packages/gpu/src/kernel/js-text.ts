@@ -252,7 +252,7 @@ class JsWriter {
       case 'not':
         return `!${x}`;
       case 'multiplyHigh':
-        return `multiplyHigh(${x}, ${y})`;
+        return ROUNDED.u32(`multiplyHigh(${x}, ${y})`);
       case 'multiply':
         return type === 'f32' ? `fround(${x} * ${y})` : ROUNDED[type](`Math.imul(${x}, ${y})`);
       case 'shiftRight':

@@ -6,6 +6,8 @@ import { nativeDriver } from '../fixtures/native-driver.js';
 import { defineKernel } from '../kernel/define.js';
 import type { SpirvDevice } from '../kernel/spirv-writer.js';
 import { writeSpirv } from '../kernel/spirv-writer.js';
+import type { OfOperands } from '../testing/device/trial.js';
+import { runEach, Trial } from '../testing/device/trial.js';
 import { vulkan, vulkanDevice } from './vulkan.js';
 
 /** What the driver does beyond the conformance of devices. */
@@ -160,4 +162,17 @@ test.for(['read', 'synchronize'] as const)('a long loop runs to its end, or %s f
   expect(lastOf(65_000)).toBe(64_999);
   const failure = expect.objectContaining({ code: 'GPU_DEVICE_FAILED' });
   expect(lastOf(70_000)).toBeOneOf([69_999, failure]);
+});
+
+test.for<readonly [string, OfOperands<'f32', 'f32'>, readonly number[]]>([
+  ['x · −0', (k, x) => k.multiply(x, -0), [0, 0, NaN]],
+  ['x · (2 − 2)', (k, x) => k.multiply(x, k.subtract(k.constant('f32', 2), 2)), [-0, -0, NaN]],
+  ['x + ⌊0.5⌋', (k, x) => k.add(x, k.floor(0.5)), [0, -1, Infinity]],
+  ['x · a whole 0', (k, x) => k.multiply(x, k.convert('f32', k.constant('u32', 0))), [-0, -0, NaN]],
+  ['x · −0 of f16', (k, x) => k.convert('f32', k.multiply(k.convert('f16', x), -0)), [0, 0, NaN]],
+])('a zero that is computed of constants is a number like others: %s', ([, write, expected]) => {
+  const opened = vulkanDevice({ driver })();
+  onTestFinished(() => opened.close());
+  const results = runEach(new Trial(opened), ['f32', 'f32'], [[-0, -1, Infinity]], write);
+  expect([...results]).toEqual(expected);
 });

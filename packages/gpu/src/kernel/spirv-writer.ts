@@ -64,6 +64,8 @@ class SpirvWriter {
   /** Of a kernel that shuffles in them. */
   readonly #subgroups: SpirvSubgroups | undefined;
   readonly #ids = new Map<KernelValue, Id>();
+  /** Constants, and what a compiler computes of them alone. */
+  readonly #folded = new Set<KernelValue>();
   readonly #glsl = this.#module.id();
   readonly #entry = this.#module.id();
   readonly #start = this.#module.id();
@@ -153,6 +155,7 @@ class SpirvWriter {
     const module = this.#module;
     switch (instruction.kind) {
       case 'constant':
+        this.#folded.add(instruction.result);
         return this.#constant(this.#typeOf(instruction.result), instruction.value);
       case 'uniform': {
         const bits = this.#bindings.uniform(instruction.index);
@@ -185,8 +188,22 @@ class SpirvWriter {
         return module.make(OP.Load, type, this.#id(instruction.variable));
       }
       default:
-        return this.#operation(instruction);
+        return this.#hidden(instruction, this.#operation(instruction));
     }
+  }
+
+  /** What is computed of constants may be a zero too, which the compiler must not know. */
+  #hidden({ result, of }: Operation, id: Id): Id {
+    if (this.#device.exact.includes('zero')) return id;
+    if (!of.every((value) => this.#folded.has(value))) return id;
+    const [module, type] = [this.#module, this.#typeOf(result)];
+    if (type !== 'f32' && type !== 'f16') {
+      this.#folded.add(result);
+      return id;
+    }
+    const bits = writeConversion(module, 'bits', type, 'u32', id);
+    const same = writeOperator(module, 'or', 'u32', bits, this.#bindings.zero());
+    return writeConversion(module, 'bits', 'u32', type, same);
   }
 
   #operation(instruction: Operation): Id {

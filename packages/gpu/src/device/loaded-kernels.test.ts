@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { Device } from '../contract/device.js';
 import type { Kernel } from '../contract/kernel.js';
 import { LoadedKernels } from './loaded-kernels.js';
@@ -24,4 +24,17 @@ it('a kernel that one of two users has released stays, however many come after i
   }
   expect(unloaded).toHaveLength(1_101 - 1_024);
   expect(unloaded).not.toContain(shared);
+});
+
+it('releasing does not look at the kernels that are in use', () => {
+  const device = { load: () => 1, unload: () => {} } as unknown as Device; // as above
+  const kernels = new LoadedKernels(device);
+  const all = Array.from({ length: 2_000 }, (_, i) => named(`k${i}`));
+  for (const kernel of all) kernels.use(kernel);
+  const iterator = Object.getPrototypeOf(new Map().entries()) as Iterator<unknown>;
+  const next = vi.spyOn(iterator, 'next');
+  kernels.release(all[0] as Kernel);
+  const steps = next.mock.calls.length;
+  next.mockRestore();
+  expect(steps).toBeLessThan(10);
 });

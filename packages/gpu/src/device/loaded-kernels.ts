@@ -14,6 +14,8 @@ interface Entry {
 export class LoadedKernels {
   readonly #device: Device;
   readonly #byText = new Map<string, Entry>();
+  /** Those without users, in the order in which they lost the last. */
+  readonly #unused = new Map<string, Entry>();
   /** Launches of one operation share their kernel, whose text takes longer to make than to find. */
   readonly #texts = new WeakMap<Kernel, string>();
 
@@ -26,18 +28,20 @@ export class LoadedKernels {
     const text = this.#textOf(kernel);
     const entry = this.#byText.get(text) ?? { loaded: this.#device.load(kernel), users: 0 };
     entry.users += 1;
-    this.#byText.delete(text); // and put back as the latest
+    this.#unused.delete(text);
     this.#byText.set(text, entry);
     return entry.loaded;
   }
 
   release(kernel: Kernel): void {
-    const entry = this.#byText.get(this.#textOf(kernel));
+    const own = this.#textOf(kernel);
+    const entry = this.#byText.get(own);
     if (entry === undefined) return;
     entry.users -= 1;
-    for (const [text, { loaded, users }] of this.#byText) {
+    if (entry.users === 0) this.#unused.set(own, entry);
+    for (const [text, { loaded }] of this.#unused) {
       if (this.#byText.size <= KEPT_MAX) break;
-      if (users > 0) continue;
+      this.#unused.delete(text);
       this.#byText.delete(text);
       this.#device.unload(loaded);
     }

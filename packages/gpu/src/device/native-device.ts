@@ -31,6 +31,8 @@ export interface NativeDeviceOptions {
   writerFor(native: NativeDevice): KernelWriter;
   /** Makes the `tuning` of a device that was opened, which has these features. */
   tuningFor?(device: Device, features: readonly string[]): Tuning | undefined;
+  /** Those of the device for which `writerFor` has been called. */
+  lacks?(): Device['lacks'];
   /** Whether a device needs a `LoopWatch`. */
   cutsLoops?(info: NativeDeviceInfo): boolean;
   readonly cache?: Cache | undefined;
@@ -106,6 +108,7 @@ interface Loaded {
 export class OpenDevice implements Device {
   readonly info: Device['info'];
   readonly limits: DeviceLimits;
+  readonly lacks: Device['lacks'];
   readonly tuning: Device['tuning'];
   readonly importMemory: Device['importMemory'];
   readonly capture: Device['capture'];
@@ -136,6 +139,7 @@ export class OpenDevice implements Device {
       ? (...code) => native.build(...code)
       : cachedBuild(native, options.cache);
     this.#write = this.#call(() => options.writerFor(native));
+    this.lacks = options.lacks?.();
     if (options.cutsLoops?.(native.info)) this.#watch = this.#call(() => new LoopWatch(native));
     this.tuning = options.tuningFor?.(this, native.info.features);
   }

@@ -176,3 +176,18 @@ test.for<readonly [string, OfOperands<'f32', 'f32'>, readonly number[]]>([
   const results = runEach(new Trial(opened), ['f32', 'f32'], [[-0, -1, Infinity]], write);
   expect([...results]).toEqual(expected);
 });
+
+test.for(['the machine\'s', 'SwiftShader'])('%s keeps subnormal numbers or says so', async (
+  name,
+  { skip },
+) => {
+  if (name === 'SwiftShader') vi.stubEnv('GANGLION_VULKAN_LIBRARY', SWIFTSHADER);
+  const other = await nativeDriver('vulkan');
+  vi.unstubAllEnvs();
+  if (typeof other === 'string') return skip(other);
+  const opened = vulkanDevice({ driver: other })();
+  onTestFinished(() => opened.close());
+  const [half] = runEach(new Trial(opened), ['f32', 'f32'], [[2 ** -126], [0.5]], (k, x, y) =>
+    k.multiply(x, y));
+  expect(opened.lacks ?? []).toEqual(half === 2 ** -127 ? [] : ['subnormal']);
+});

@@ -23,6 +23,7 @@ export function vulkanDevice(options: DriverOptions): DeviceFactory {
   return nativeDevice({
     backend: 'vulkan',
     ...resolveDriverOptions('vulkan', options),
+    lacks: () => (exact?.includes('subnormal') === true ? [] : ['subnormal']),
     cutsLoops: ({ name }) => name.startsWith('llvmpipe'),
     writerFor: (native) => {
       exact ??= exactOn(native);

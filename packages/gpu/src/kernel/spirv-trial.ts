@@ -37,6 +37,12 @@ const trials: readonly Trial[] = Object.freeze([
     expected: () => Infinity,
   },
   { kind: 'f16', build: inHalves, expected: halvesExpected },
+  {
+    kind: 'subnormal',
+    build: (k, x, y) => k.multiply(k.multiply(k.multiply(x, 2 ** -70), k.multiply(y, 2 ** -70)),
+      2 ** 70),
+    expected: (x, y) => Math.fround(x * y * 2 ** -140) * 2 ** 70,
+  },
 ]);
 
 /** What makes f16 that are subnormal of the numbers that are tried. */

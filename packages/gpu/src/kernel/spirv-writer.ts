@@ -28,9 +28,10 @@ export interface SpirvDevice {
   /**
    * Those that it rounds correctly; the others are computed in f64. 'zero' is a constant f32 that
    * its compiler takes for what it is: x + 0 is not x, nor is x · 0 always 0. 'f16' stands for all
-   * of its instructions, which are computed in f32 otherwise.
+   * of its instructions, which are computed in f32 otherwise. 'subnormal' are such f32, for which
+   * no text makes up.
    */
-  readonly exact: readonly (LooseInstruction | 'zero' | 'f16')[];
+  readonly exact: readonly (LooseInstruction | 'zero' | 'f16' | 'subnormal')[];
   /** That of its limits. Pipelines of kernels that shuffle ask for full subgroups. */
   readonly subgroupSize?: number | undefined;
 }

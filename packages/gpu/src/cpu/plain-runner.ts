@@ -2,10 +2,10 @@ import type {
   AttentionOp, ConvolutionOp, DType, Op, Program, Shape, ValueId, ViewOp,
 } from '../contract.js';
 import { GpuError } from '../errors.js';
+import { isIdle } from '../idle-op.js';
 import { LANES } from '../lanes.js';
 import { elementCount, lastTwo, rowsOf, stridedIndex } from '../shape.js';
 import { rowStride, valueStrides } from '../strided-value.js';
-import { isIdle } from './idle-op.js';
 import { attentionSize } from './plain-attention.js';
 import { bf16Product, pack, unpacked, widened } from './plain-bf16.js';
 import type { Held } from './plain-cast.js';

@@ -2,9 +2,12 @@ import { createAllocator, createHostArena } from '@ganglion/memory';
 import { describe, expect, it } from 'vitest';
 import type { BackendComponents } from '../contract.js';
 import type { Device } from '../contract/device.js';
+import { cpu } from '../cpu/cpu.js';
 import { deviceBackend } from '../device/device-backend.js';
 import { runKitCase } from '../fixtures/kit-case.js';
 import { sharedDevice } from '../fixtures/shared-device.js';
+import { cpuDevice } from '../kernel/cpu-device.js';
+import { withInner } from '../kernel/instructions.js';
 import { referenceDevice } from '../kernel/reference.js';
 import { OP_KINDS } from '../operands.js';
 import { elementCount } from '../shape.js';
@@ -131,7 +134,7 @@ it('1,024 shards of a product share its kernels', () => {
   const program = single(op, input(1_024, 2), input(1_024, 39), output(2, 39));
   const { steps } = lowerProgram(program, { vectorWidth: 16 });
   const kernels = new Set(steps.map((step) => step.kind === 'kernel' && step.kernel));
-  expect([steps.length, kernels.size]).toEqual([3 * 1_024 + 1, 4]);
+  expect([steps.length, kernels.size]).toEqual([3 * 1_024 + 2, 5]);
 });
 
 it('operations have their scratch in one place, one after the other', () => {
@@ -141,4 +144,32 @@ it('operations have their scratch in one place, one after the other', () => {
     lowerProgram({ values, ops: outs.map((out) => ({ ...op, out })) }, { vectorWidth: 1 })
       .scratchBytes;
   expect([bytesOf(2), bytesOf(2, 3)]).toEqual([512, 512]);
+});
+
+it('rows without elements take no launch, however many they are', () => {
+  const op = { kind: 'softmax', a: 0, out: 1, log: false } as const;
+  const program = single(op, input(2 ** 29, 0), output(2 ** 29, 0));
+  expect(lowerProgram(program, { vectorWidth: 1 }).steps).toHaveLength(0);
+});
+
+it.for([64, 1_024])('%i shards are added by short kernels, in the order of the tree', (shards) => {
+  const edges = Array.from({ length: shards + 1 }, (_, shard) => shard);
+  const op = { kind: 'shardMatmul', a: 0, b: 1, out: 2, edges, sum: true } as const;
+  const program = single(op, input(shards, 1), input(shards, 3), output(1, 3));
+  const inputs = new Map([
+    [0, Array.from({ length: shards }, () => 1)],
+    [1, Array.from({ length: 3 * shards }, (_, at) => Math.sin(at))],
+  ]);
+  const [found, expected] = [deviceBackend('js', cpuDevice()), cpu()].map((factory) => {
+    const backend = factory(memory());
+    const outputs = runOnce(backend, program, inputs);
+    backend.close();
+    return outputs;
+  });
+  expect(found).toEqual(expected);
+  const loads = lowerProgram(program, { vectorWidth: 1 }).steps.map((step) =>
+    step.kind === 'kernel' && step.kernel.name === 'addShards'
+      ? withInner(step.kernel.body).filter(({ kind }) => kind === 'load').length
+      : 0);
+  expect(Math.max(...loads)).toBeLessThanOrEqual(32);
 });

@@ -1,5 +1,6 @@
 import type { Op, Program } from '../contract.js';
 import type { Tuning } from '../contract/tuning.js';
+import { isIdle } from '../idle-op.js';
 import { lowerAttention } from './attention.js';
 import { lowerCast, widened } from './casts.js';
 import {
@@ -55,6 +56,7 @@ const LOWERED: Readonly<Record<Op['kind'], Lower>> = Object.freeze({
 export function lowerProgram(program: Program, schedule: Schedule, tuning?: Tuning): Lowered {
   const to = new Lowering(program, schedule);
   program.ops.forEach((op, index) => {
+    if (isIdle(program, op)) return;
     to.begin();
     if (tuning?.lower(to, op) === true) return;
     LOWERED[op.kind](to, widened(to, op) as never, index); // the table's entry of its kind

@@ -25,6 +25,9 @@ export function fillZeros(to: Lowering, out: StepValue, count: number): void {
   }, (k, { buffers }, index) => k.store(buffers.out, index, 0));
 }
 
+/** Each is a load in the text of a kernel, and 1,024 take compilers many seconds. */
+const SHARDS_AT_ONCE = 32;
+
 /** out(count) = the sum of sums(shards, count) in the order of the reduction tree (NUMERICS-N4). */
 export function addShards(
   to: StepBuilder,
@@ -33,17 +36,24 @@ export function addShards(
   shards: number,
   count: number,
 ): void {
+  const [joined, trees] = [Math.min(shards, SHARDS_AT_ONCE), Math.ceil(shards / SHARDS_AT_ONCE)];
+  const roots = trees === 1 ? out : to.scratch(trees * count);
   runElementKernel(to, {
     name: 'addShards',
     buffers: { sums: { type: 'f32' }, out: { type: 'f32', access: 'write' } },
-    uniforms: { count: 'u32' }, values: { sums, out }, numbers: { count },
-  }, (k, parts, index) => {
+    uniforms: { count: 'u32', each: 'u32' },
+    values: { sums, out: roots }, numbers: { count: trees * count, each: count },
+  }, (k, { buffers, uniforms: { each } }, index) => {
+    const start = trees === 1
+      ? index
+      : k.add(k.multiply(k.divide(index, each), k.multiply(each, joined - 1)), index);
     const sum = (first: number, of: number): Value<'f32'> =>
       of === 1
-        ? k.load(parts.buffers.sums, k.add(k.multiply(parts.uniforms.count, first), index))
+        ? k.load(buffers.sums, k.add(k.multiply(each, first), start))
         : k.add(sum(first, of / 2), sum(first + of / 2, of / 2));
-    k.store(parts.buffers.out, index, sum(0, shards));
+    k.store(buffers.out, index, sum(0, joined));
   });
+  if (trees > 1) addShards(to, roots, out, trees, count);
 }
 
 export function lowerColumnSum(

@@ -1,5 +1,5 @@
-import type { Op, Program } from '../contract.js';
-import { operandsOf } from '../operands.js';
+import type { Op, Program } from './contract.js';
+import { operandsOf } from './operands.js';
 
 /**
  * Whether an operation writes no element and has no indices to check. Its loops would still visit

@@ -70,6 +70,8 @@ const OPERANDS: Readonly<Record<string, readonly [count: number, types: readonly
     fma: [3, ['f32', ...VECTORS]],
   });
 
+const ACCESSES: readonly string[] = ['read', 'write', 'readWrite'];
+
 const COMPARISONS: readonly string[] = ['equal', 'notEqual', 'less', 'lessOrEqual'];
 
 /** Instructions of some kinds. */
@@ -90,6 +92,7 @@ class Checking {
   /** Whether a value is the same for the whole group; a variable never is. */
   readonly #isUniform: boolean[] = [];
   readonly #variables = new Set<KernelValue>();
+  readonly #zeros = new Set<KernelValue>();
   readonly #ended = new Set<KernelValue>();
   /** What the message of a refusal begins with. */
   #at: string;
@@ -133,7 +136,10 @@ class Checking {
       this.#refuse(`${name} is of ${type}, not ${ELEMENTS.join(', ')}`);
     }
     for (const memory of memories) {
-      if (memory.space === 'device') continue;
+      if (memory.space === 'device') {
+        if (ACCESSES.includes(memory.access)) continue;
+        this.#refuse(`${memory.name} has access ${memory.access}, not ${ACCESSES.join(', ')}`);
+      }
       const { name, length } = memory;
       const isLength = Number.isSafeInteger(length) && length > 0;
       if (!isLength) this.#refuse(`${name} has ${length} elements, it has an integer above 0`);
@@ -225,6 +231,7 @@ class Checking {
     if (instruction.kind === 'constant') {
       const { result, type, value } = instruction;
       if (!ANY.includes(type) || !hasNumber(type, value)) this.#refuse(`${type} has no ${value}`);
+      if (value === 0) this.#zeros.add(result);
       return this.#make(result, type, true);
     }
     if (instruction.kind === 'uniform') {
@@ -302,6 +309,7 @@ class Checking {
   #loop(loop: Of<'loop'>, block: Block): void {
     const bounds = [loop.from, loop.to, loop.step];
     for (const bound of bounds) this.#expect(bound, 'u32');
+    if (this.#zeros.has(loop.step)) this.#refuse('its step is 0, so it would never end');
     const isUniform = block.isUniform && this.#areUniform(bounds);
     this.#make(loop.result, 'u32', isUniform);
     this.#block(loop.body, { isUniform, depth: block.depth + 1 });

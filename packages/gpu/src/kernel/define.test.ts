@@ -180,3 +180,18 @@ describe('types of a kernel', () => {
       .toThrow(GpuError);
   });
 });
+
+it('an operand that is missing is refused, and is no NaN', () => {
+  expect(() => written((k) => k.add(k.constant('f32', 1), undefined as never)))
+    .toThrow('undefined is no value, number or boolean');
+});
+
+it('a loop that would never end is refused', () => {
+  expect(() => written((k) => k.loop({ to: 2, step: 0 }, () => {}))).toThrow('its step is 0');
+});
+
+it('an access that there is not is refused', () => {
+  const buffers = { x: { type: 'f32', access: 'rw' as never } } as const;
+  expect(() => defineKernel({ name: 'k', workgroup: [1], buffers }, () => {}))
+    .toThrow('x has access rw, not read, write, readWrite');
+});

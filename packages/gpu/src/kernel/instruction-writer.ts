@@ -88,6 +88,9 @@ export class InstructionWriter implements KernelBuilder {
   }
 
   constant<T extends ScalarType>(type: T, value: number | boolean): Value<T> {
+    if (typeof value !== 'number' && typeof value !== 'boolean') {
+      throw new GpuError('GPU_KERNEL_INVALID', `${String(value)} is no value, number or boolean`);
+    }
     const given = Number(value);
     const number = type === 'f32' ? Math.fround(given) : type === 'f16' ? nearestF16(given) : given;
     if ((type !== 'f32' && type !== 'f16') || hasNumber(type, number)) {

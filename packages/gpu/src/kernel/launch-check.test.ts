@@ -42,6 +42,7 @@ const launch: KernelLaunch = {
 };
 
 const wrong: readonly (readonly [Partial<KernelLaunch>, string])[] = [
+  [{ groups: [1] as never }, '1 counts of workgroups, there is one for each of x, y and z'],
   [{ kernel: 6 }, 'kernel 6 was unloaded, or is another device\'s'],
   [{ groups: [11, 1, 1] }, '(11, 1, 1) workgroups, there are 0 to 10 along each axis'],
   [{ groups: [1, -1, 1] }, '(1, -1, 1) workgroups, there are 0 to 10 along each axis'],

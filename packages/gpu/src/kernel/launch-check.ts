@@ -95,6 +95,9 @@ function faultOf(
   kernel: Kernel,
   device: DeviceTables,
 ): string | undefined {
+  if (groups.length !== 3) {
+    return `${groups.length} counts of workgroups, there is one for each of x, y and z`;
+  }
   const most = device.limits.groups;
   const areGroups = groups.every((count) =>
     Number.isSafeInteger(count) && count >= 0 && count <= most);

@@ -63,6 +63,8 @@ int main() {
   for (const Map map : {Map::byOwnRow, Map::byShifted, Map::overA, Map::overB}) {
     compare(100, 40, 49, map, false);
   }
+  // A narrow product, in several bands.
+  compare(3001, 40, 2, Map::byMatrix, true);
   // Tiles ask for the map's arrays.
   compare(1030, 33, 97, Map::byMatrix, true);
   compare(0, 3, 5, Map::byMatrix, false);

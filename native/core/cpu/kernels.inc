@@ -22,7 +22,11 @@ constexpr bool kPairs = false;
 
 #include "matmul_panel.inc"
 
+#include "matmul_turned.inc"
+
 #include "matmul.inc"
+
+#include "matmul_narrow.inc"
 
 #include "subnormals.inc"
 

@@ -88,16 +88,9 @@ void addRows(const float* a, const float* b, int64_t stride, int64_t columns, fl
   }
 }
 
-inline void finish(const MatmulTask& task, int64_t row, int64_t rows, bool fetched = false) {
-  const Finished& finished = task.finished;
-  if (finished.call == nullptr) return;
-  finished.call(finished.context, task.out + row * task.strideOut, rows, fetched);
-}
-
-void rowProduct(const MatmulTask& task) {
+void rowProduct(const MatmulTask& task, Polling& polling) {
   constexpr int kDepth = 8;
   const int64_t stepA = task.transposeA ? task.strideA : 1;
-  Polling polling{task.poll};
   for (int64_t column = 0; column < task.n; column += kBlockColumns) {
     const int64_t columns = lesser(kBlockColumns, task.n - column);
     const float* b = task.b + column;
@@ -131,13 +124,11 @@ inline bool sweeps(const MatmulTask& task) {
   static_assert(kSweepRows == 0 || kThinRows + 1 >= kTileRows / 2, "a far kernel for all rows");
   const int64_t floats = task.m < kPackRowsMinEvicted ? kNearFloats / 2 : kStayingFloats;
   return task.m > kThinRows && task.m <= kSweepRows && task.n * task.k > floats &&
-         !task.transposeA && !task.transposeB && task.reuse == Reuse::none &&
-         task.bands.take == nullptr;
+         !task.transposeB && task.reuse == Reuse::none && task.bands.take == nullptr;
 }
 
 // b is read where it lies, in blocks that stay in the second cache from a tile to the one below.
-void sweepProduct(const MatmulTask& task) {
-  Polling polling{task.poll};
+void sweepProduct(const MatmulTask& task, Polling& polling) {
   Block block = packedBlock();
   block.rows = task.m;
   block.packsA = block.packsB = false;
@@ -179,8 +170,7 @@ inline void packPanel(const MatmulTask& task, const Block& panel) {
 }
 
 // Each panel of b is read once: it is packed into the first cache just before its tiles run.
-void streamProduct(const MatmulTask& task) {
-  Polling polling{task.poll};
+void streamProduct(const MatmulTask& task, Polling& polling) {
   Block panel = packedBlock();
   panel.rows = task.m;
   panel.packsA = false;
@@ -257,12 +247,11 @@ inline bool runBand(const MatmulTask& task, const Block& band, bool looksAhead, 
   return true;
 }
 
-void matmul(const MatmulTask& task) {
-  if (task.m == 0 || task.n == 0) return;
-  if (task.m == 1 && !task.transposeB) return rowProduct(task);
-  if (sweeps(task)) return sweepProduct(task);
-  if (streams(task)) return streamProduct(task);
-  Polling polling{task.poll};
+void wideProduct(const MatmulTask& task, Polling& polling) {
+  if (task.m == 1 && !task.transposeB) return rowProduct(task, polling);
+  if (turns(task)) return turnedProduct(task, polling);
+  if (sweeps(task)) return sweepProduct(task, polling);
+  if (streams(task)) return streamProduct(task, polling);
   Block block{};
   const bool thin = task.m <= kThinRows;
   block.tileRows = thin ? task.m : kTileRows;

@@ -32,11 +32,17 @@ inline Block packedBlock() {
 static_assert(kBandsDepthMax <= kBlockDepth &&
               kBandsColumnsMax <= kBlockColumns / kPanelColumns * kPanelColumns);
 
+// The rows that this lane makes next, which are those from `row` on where it makes all m.
+inline Band nextBand(const Bands& bands, int64_t m, int64_t row, int64_t pass, int64_t tile,
+                     int64_t most) {
+  if (bands.take == nullptr) return {row, lesser(most, m - row)};
+  return bands.take(bands.taker, pass, tile, most);
+}
+
 // Gives the block the rows that this lane makes first, or next. False for none.
 inline bool takeRows(const Bands& bands, int64_t m, bool first, int64_t most, Block* block) {
   const int64_t row = first ? 0 : block->row + block->rows;
-  const Band band = bands.take == nullptr ? Band{row, lesser(most, m - row)}
-                                          : bands.take(bands.taker, block->pass, kTileRows, most);
+  const Band band = nextBand(bands, m, row, block->pass, kTileRows, most);
   block->row = band.row;
   block->rows = band.rows;
   return band.rows > 0;
@@ -80,6 +86,12 @@ inline void addResidual(const MatmulTask& task, float* out, int64_t rows, int64_
   }
 }
 
+inline void finish(const MatmulTask& task, int64_t row, int64_t rows, bool fetched = false) {
+  const Finished& finished = task.finished;
+  if (finished.call == nullptr) return;
+  finished.call(finished.context, task.out + row * task.strideOut, rows, fetched);
+}
+
 void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Lookahead& ahead = {},
               Runs* runs = nullptr) {
   const int64_t columns = lesser(block.panelColumns, block.columns - j);
@@ -111,7 +123,7 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
     const bool halves = !block.packsA && left > kTileRows && left < 2 * kTileRows;
     rows = halves ? left / 2 : lesser(block.tileRows, left);
     TileKernel kernel = kTiles.kernels[stepsDepth ? 1 : 0][rows - 1][padded / kW - 1];
-    if (block.isFar) kernel = kTiles.far[rows - 1][padded / kW - 1];
+    if (block.isFar) kernel = kTiles.far[stepsDepth ? 1 : 0][rows - 1][padded / kW - 1];
     if (packed && rows == kTileRows) {
       const auto& kernels = i < ahead.rows ? kTiles.lookingAhead : kTiles.packed;
       kernel = kernels[stepsDepth ? 1 : 0][padded / kW - 1];

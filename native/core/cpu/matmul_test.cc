@@ -25,7 +25,7 @@ Data dataOf(const Product& p) {
 
 // Exactly sized arrays, so that the sanitizer sees every access outside.
 std::vector<float> run(const Level& level, const Product& p, const Data& data, int64_t from,
-                       int64_t to) {
+                       int64_t to, const MatmulTask& extras = {}) {
   Workspace workspace;
   CHECK(workspace.reserve(*level.kernels, 0, 1));
   std::vector<float> out(static_cast<size_t>((to - from) * p.n), -7.0f);
@@ -46,7 +46,9 @@ std::vector<float> run(const Level& level, const Product& p, const Data& data, i
       .relu = p.relu,
       .packA = workspace.packA(0),
       .packB = workspace.packB(0),
-      .poll = {},
+      .poll = extras.poll,
+      .residual = extras.residual,
+      .finished = extras.finished,
   });
   return out;
 }
@@ -131,6 +133,7 @@ void blocks() {
   allTransposes(13, 128, 643);
   allTransposes(17, 128, 643);
   for (int64_t m : {4, 5, 6, 7, 9}) {
+    checkProduct({m, 96 + 5, 653, true, false, true, true});
     for (int64_t n : {96 + 5, 96 + 27}) checkProduct({m, n, 653, false, false, true, true});
   }
   checkProduct({5, 1024 + 50, 131, false, false, true, true});
@@ -138,8 +141,8 @@ void blocks() {
   // Streamed: up to 144 rows, in blocks of k up to 320.
   checkProduct({49, 256, 321, false, false, true, false});
   checkProduct({144, 211, 321, false, true, true, true});
-  // A transposed b is streamed for any few rows.
-  for (int64_t m : {1, 3, 11}) checkProduct({m, 211, 323, false, true, true, false});
+  // A transposed b is streamed for any few rows that are too many to turn it in registers.
+  for (int64_t m : {3, 5, 11}) checkProduct({m, 211, 323, false, true, true, false});
   // From 145 rows on a large b is cut into blocks that stay in the second cache.
   checkProduct({147, 531, 509, false, false, true, true});
   checkProduct({145, 2100, 65, false, true, true, false});
@@ -151,6 +154,59 @@ void blocks() {
   checkProduct({1, 2100, 300, false, false, true, true});
   checkProduct({9, 2100, 259, false, true, false, false});
   checkProduct({200, 2065, 3, true, false, true, true});
+}
+
+// The residual is added last, and then each row is told to be finished, once.
+void residualAndEnd(const Product& p) {
+  const Data data = dataOf(p);
+  const std::vector<float> residual = randomFloats(4, p.m * p.n);
+  std::vector<float> expected = chains(p, data);
+  for (size_t i = 0; i < expected.size(); i++) expected[i] += residual[i];
+  forEachLevel([&](const Level& level) {
+    struct Told {
+      int64_t columns;
+      std::vector<float> rows;
+    } told{p.n, {}};
+    MatmulTask extras{};
+    extras.residual = residual.data();
+    extras.finished.context = &told;
+    extras.finished.call = [](void* context, const float* first, int64_t rows, bool) {
+      Told& to = *static_cast<Told*>(context);
+      to.rows.insert(to.rows.end(), first, first + rows * to.columns);
+    };
+    CHECK(differing(run(level, p, data, 0, p.m, extras), expected) == 0);
+    CHECK(told.rows.size() == expected.size() && differing(told.rows, expected) == 0);
+  });
+}
+
+// KERNELS-H1: a product that is stopped at its first poll leaves its last element as it was.
+void stopped(const Product& p) {
+  const Data data = dataOf(p);
+  MatmulTask extras{};
+  extras.poll.stopped = [](void*, int) { return true; };
+  forEachLevel([&](const Level& level) {
+    CHECK(run(level, p, data, 0, p.m, extras).back() == -7.0f);
+  });
+}
+
+// Up to half a vector of rows by a transposed b, and of columns; k in blocks of 8 and of 4,096.
+void thin() {
+  for (int64_t few = 1; few <= 9; few++) {
+    allTransposes(few, 35, 19);
+    allTransposes(35, few, 19);
+  }
+  for (int64_t k : {8, 4096, 4096 + 3}) {
+    checkProduct({2, 19, k, false, true, true, true});
+    checkProduct({19, 2, k, false, false, true, true});
+  }
+  // The sums of a narrow product are made 2,048 at a time.
+  for (bool transposeA : {false, true}) {
+    checkProduct({2048 + 1, 1, 9, transposeA, false, true, true});
+    residualAndEnd({2 * 672 + 21, 3, 9, transposeA, false, true, true});
+  }
+  residualAndEnd({2, 35, 19, false, true, true, true});
+  stopped({1, 64, 1 << 15, false, true, false, false});
+  stopped({64, 1, 1 << 15, false, false, false, false});
 }
 
 // NUMERICS-N3: a batch run in parts gives the bits of the whole.
@@ -215,6 +271,7 @@ int main() {
   golden();
   sizes();
   blocks();
+  thin();
   splits();
   nonFinite();
   return report();

@@ -158,7 +158,7 @@ using TileKernel = void (*)(const Tile&);
 // kernels[step][rows - 1][vectors - 1]; tiles that no path asks for stay null.
 struct TileTable {
   TileKernel kernels[2][kTileRows][kMaxVectors];
-  TileKernel far[kTileRows][kTileVectors];  // of Step::depth, from half of kTileRows on
+  TileKernel far[2][kTileRows][kTileVectors];  // from half of kTileRows on
   // Of kTileRows.
   TileKernel packed[2][kTileVectors];
   TileKernel lookingAhead[2][kTileVectors];
@@ -170,7 +170,8 @@ constexpr void fillTiles(TileTable* table) {
   table->kernels[0][kRows - 1][kVectors - 1] = tile<Step::row, kRows, kVectors>;
   table->kernels[1][kRows - 1][kVectors - 1] = tile<Step::depth, kRows, kVectors>;
   if constexpr (kSweepRows > 0 && kRows >= kTileRows / 2 && kVectors <= kTileVectors) {
-    table->far[kRows - 1][kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::far>;
+    table->far[0][kRows - 1][kVectors - 1] = tile<Step::row, kRows, kVectors, Panel::far>;
+    table->far[1][kRows - 1][kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::far>;
   }
   if constexpr (kRows == kTileRows) {
     table->fetching[kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::fetching>;

@@ -50,6 +50,8 @@ struct Matrices {
   bool bf16;
   // B may lie as the library likes it best.
   bool packed;
+  // C = A Bᵀ.
+  bool transposed;
   float *a, *b, *c;
 };
 
@@ -76,7 +78,8 @@ inline Verdict verify(const Matrices& m) {
     const uint32_t row = mix(3, s) % rows, column = mix(4, s) % n;
     double sum = 0, size = 0;
     for (uint32_t k = 0; k < n; k++) {
-      const double term = double(m.a[row * n + k]) * double(m.b[k * n + column]);
+      const float right = m.b[m.transposed ? column * n + k : k * n + column];
+      const double term = double(m.a[row * n + k]) * double(right);
       sum += term;
       size += std::fabs(term);
     }
@@ -87,17 +90,18 @@ inline Verdict verify(const Matrices& m) {
   return verdict;
 }
 
-// Arguments: m, n, products of a sample, f32, bf16 or bf16-packed. `product` computes C once;
+// Arguments: m, n, products of a sample, a form of gemm-contestant.ts. `product` computes C once;
 // `note` names library and settings.
 inline int serve(int argc, char** argv, const std::function<std::string(const Matrices&)>& prepare,
                  const std::function<void(const Matrices&)>& product) {
   if (argc != 5) return 2;
   const bool bf16 = strncmp(argv[4], "bf16", 4) == 0;
   const bool packed = strcmp(argv[4], "bf16-packed") == 0;
+  const bool transposed = strncmp(argv[4], "f32-", 4) == 0;
   const int rows = atoi(argv[1]), n = atoi(argv[2]), products = atoi(argv[3]);
   const size_t count = static_cast<size_t>(rows) * static_cast<size_t>(n);
   const size_t square = static_cast<size_t>(n) * static_cast<size_t>(n);
-  Matrices m{rows, n, bf16, packed, allocate(count), allocate(square), allocate(count)};
+  Matrices m{rows, n, bf16, packed, transposed, allocate(count), allocate(square), allocate(count)};
   for (uint32_t i = 0; i < count; i++) {
     m.a[i] = element(1, i, bf16);
     m.c[i] = 0;

@@ -65,6 +65,8 @@ const CASES: readonly Case[] = [
   ['gemm', 'f32-m8', ['throughput'], /^sum -?\d+\.\d+ error \d\.\de-\d$/],
   ['gemm', 'f32-m32', ['throughput'], /^sum -?\d+\.\d+ error \d\.\de-\d$/],
   ['gemm', 'f32-m128', ['throughput'], /^sum -39\.721 error \d\.\de-\d$/],
+  ['gemm', 'f32-m1-transposed', ['throughput'], /^sum -?\d+\.\d+ error \d\.\de-\d$/],
+  ['gemm', 'f32-n1', ['throughput'], /^sum -?\d+\.\d+ error \d\.\de-\d$/],
   ['gossip', 'converge-100', ['periods', 'messages'], /^nodes 20$/],
   ['gossip', 'converge-1000', ['periods', 'messages'], /^nodes 20$/],
   ['gossip', 'converge-10000', ['periods', 'messages'], /^nodes 20$/],

@@ -33,7 +33,8 @@ struct Primitive {
     using dnnl::memory;
     const auto type = m.bf16 ? memory::data_type::bf16 : memory::data_type::f32;
     const memory::desc rows({m.m, m.n}, type, memory::format_tag::ab);
-    const memory::desc square({m.n, m.n}, type, memory::format_tag::ab);
+    const auto order = m.transposed ? memory::format_tag::ba : memory::format_tag::ab;
+    const memory::desc square({m.n, m.n}, type, order);
     const memory::desc out({m.m, m.n}, memory::data_type::f32, memory::format_tag::ab);
     if (m.bf16) {
       std::transform(m.a, m.a + size_t(m.m) * m.n, std::back_inserter(a16), upper_half);
@@ -63,7 +64,8 @@ struct Primitive {
 };
 
 void sgemm(const Matrices& m) {
-  dnnl_sgemm('N', 'N', m.m, m.n, m.n, 1.0f, m.a, m.n, m.b, m.n, 0.0f, m.c, m.n);
+  const char right = m.transposed ? 'T' : 'N';
+  dnnl_sgemm('N', right, m.m, m.n, m.n, 1.0f, m.a, m.n, m.b, m.n, 0.0f, m.c, m.n);
 }
 
 double best_of_5(const std::function<void()>& run) {

@@ -1,7 +1,7 @@
 /**
  * Ganglion's side of the gemm suite: the cpu backend's `matmul`, or for bf16 a program of one
  * product, with the native kernels where the addon is built. Arguments: m, n, products of a sample,
- * dtype of the factors, threads, 'native' or 'wasm'.
+ * form of the factors, threads, 'native' or 'wasm'.
  */
 import { backends, byteLength, cpu, createTape } from '@ganglion/gpu';
 import type { Tensor } from '@ganglion/gpu';
@@ -12,8 +12,10 @@ import { serveSamples } from '../../child/serve-samples.js';
 import { ERROR_LIMIT, fillElements, verifyProduct } from './verify.js';
 
 const [m = 0, n = 0, products = 0] = process.argv.slice(2, 5).map(Number);
-const bf16 = process.argv[5] !== 'f32';
-const packed = process.argv[5] === 'bf16-packed';
+const form = process.argv[5] ?? '';
+const bf16 = form.startsWith('bf16');
+const packed = form === 'bf16-packed';
+const transposed = form.startsWith('f32-');
 const threads = Number(process.argv[6]);
 const WARMUP_FLOPS = 4e8;
 const WARMUPS_MAX = 50;
@@ -59,7 +61,7 @@ await serveSamples({
     return Promise.resolve(products);
   },
   judge: (completed) => {
-    const { sum, error } = verifyProduct(aValues, bValues, outValues, { m, n });
+    const { sum, error } = verifyProduct(aValues, bValues, outValues, { m, n, transposed });
     if (error <= ERROR_LIMIT) {
       return { completed, check: `sum ${sum.toFixed(3)} error ${error.toExponential(1)}` };
     }
@@ -73,8 +75,10 @@ await serveSamples({
 
 function f32Product(left: Slot, right: Slot, to: Slot): () => void {
   const matmul = set.matmul('cpu');
-  const factors = { a: left, b: right, transposeA: false, transposeB: false };
-  const call = { ...factors, out: to, m, n, k: n };
+  const factors = form === 'f32-column'
+    ? { a: right, b: left, m: n, n: m, transposeB: false }
+    : { a: left, b: right, m, n, transposeB: transposed };
+  const call = { ...factors, out: to, k: n, transposeA: false };
   return () => matmul(call);
 }
 

@@ -7,16 +7,19 @@ export interface GemmWork {
   readonly m: number;
   readonly n: number;
   readonly products: number;
-  /** Of both factors; results are f32. The right one of bf16-packed is packed beforehand. */
-  readonly dtype: 'f32' | 'bf16' | 'bf16-packed';
+  /**
+   * The dtype of both factors; results are f32. The right one is packed beforehand, or transposed.
+   * f32-column has the numbers of one row of f32-transposed, which ganglion makes as b · aᵀ.
+   */
+  readonly form: 'f32' | 'f32-transposed' | 'f32-column' | 'bf16' | 'bf16-packed';
   /** Of ganglion; peers have their own. */
   readonly kernels: 'native' | 'wasm';
   readonly threads: number;
 }
 
 /** As every contestant's program takes them; a peer's threads are set in its environment. */
-export function gemmArguments({ m, n, products, dtype }: GemmWork): readonly string[] {
-  return [...[m, n, products].map(String), dtype];
+export function gemmArguments({ m, n, products, form }: GemmWork): readonly string[] {
+  return [...[m, n, products].map(String), form];
 }
 
 /** A contestant that reports completed products. */

@@ -18,12 +18,12 @@ export interface Verdict {
   readonly error: number;
 }
 
-/** Of c(m,n) = a(m,n) · b(n,n). */
+/** Of c(m,n) = a(m,n) · b(n,n), or a · bᵀ. */
 export function verifyProduct(
   a: Float32Array,
   b: Float32Array,
   c: Float32Array,
-  { m, n }: { readonly m: number; readonly n: number },
+  { m, n, transposed }: { readonly m: number; readonly n: number; readonly transposed?: boolean },
 ): Verdict {
   let total = 0;
   let error = 0;
@@ -33,7 +33,8 @@ export function verifyProduct(
     let sum = 0;
     let size = 0;
     for (let k = 0; k < n; k++) {
-      const term = (a[row * n + k] ?? Number.NaN) * (b[k * n + column] ?? Number.NaN);
+      const right = b[transposed === true ? column * n + k : k * n + column];
+      const term = (a[row * n + k] ?? Number.NaN) * (right ?? Number.NaN);
       sum += term;
       size += Math.abs(term);
     }

@@ -15,9 +15,11 @@ import { TARGETS } from './targets.mjs';
 let folder;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'compilers-'));
-  return () => rmSync(folder, { recursive: true });
 });
-afterEach(() => vi.unstubAllEnvs());
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(folder, { recursive: true });
+});
 
 /** A kernel that holds so many numbers at once. */
 function holding(count) {

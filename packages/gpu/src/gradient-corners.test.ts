@@ -211,3 +211,27 @@ test('logits without the batch are refused over several shards, also where gradi
   expect(() => tape.gradients({ losses, of: [logits], edges: [0, 1, 2] }))
     .toThrow('has no gradient rule for a parameter in the place of a batch over several shards');
 });
+
+function gradientOver(edges: readonly number[]): number[] {
+  const tape = createTape();
+  const [x, offset] = [tape.input([0, 3]), tape.parameter([])];
+  const losses = tape.add(sum(tape, x), offset);
+  const { id } = tape.output(tape.gradients({ losses, of: [offset], edges })[0] as Tensor);
+  return [...(runOracle(tape.program(), new Map([[x.id, []], [offset.id, [5]]])).get(id) ?? [])];
+}
+
+describe('an empty batch whose sum meets a parameter', () => {
+  test('has its gradient over one shard', () => {
+    expect(gradientOver([0, 0])).toEqual([1]);
+  });
+
+  test('is refused over several, as any batch is', () => {
+    expect(() => gradientOver([0, 0, 0]))
+      .toThrow('map has no gradient rule for rows that are no samples over several shards');
+  });
+
+  test.each([[[]], [[0]], [[1, 2]], [[0, 2, 1]], [[0, 0.5]]])('edges %j are refused', (edges) => {
+    expect(() => gradientOver(edges))
+      .toThrow(`gradients: edges (${edges.join(', ')}) are not two or more whole numbers`);
+  });
+});

@@ -12,7 +12,7 @@ import type { TreeNode } from './reduction-tree.js';
 import { additionsWithin, checkShards, nodeKey } from './reduction-tree.js';
 import type { Flow, RuleContext } from './rule-operands.js';
 import { notSupported } from './rule-operands.js';
-import { areSamplesApart } from './samples.js';
+import { areSamplesApart, checkEdges } from './samples.js';
 import { elementCount, formatShape, sameShape } from './shape.js';
 import type { GradientRequest, Tape, Tensor } from './tensor.js';
 
@@ -57,6 +57,7 @@ export function appendGradients(
 ): readonly Tensor[] {
   const { losses, of, edges = [0, 1], sum = request.edges === undefined } = request;
   if (sum) checkShards(edges.length - 1);
+  checkEdges(edges);
   const starts = 'id' in losses ? [losses] : losses;
   const parameters = new Set(of.map(({ id }) => id));
   const summed = sum ? factorsOnly(recorded, parameters, starts) : new Set<ValueId>();

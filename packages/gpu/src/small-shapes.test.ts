@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { conv2d } from './convolution.js';
 import { crossEntropy } from './cross-entropy.js';
 import { dropout } from './dropout.js';
 import { eagerBackends } from './fixtures/eager-backends.js';
@@ -59,6 +60,14 @@ describe.each(await eagerBackends())('%s', (_, eager) => {
 
   test('a label needs a class', () => {
     expect(() => run(loss('losses'), [2, 0], [2])).toThrow('logits is (2, 0): a class is needed');
+  });
+
+  test('a convolution of no channels is its bias, however many places a window has', () => {
+    const windows = { size: [2 ** 17, 2 ** 17], padding: [2 ** 16, 2 ** 16] } as const;
+    const out = eager.run(
+      [eager.tensor([1, 0, 0, 0], []), eager.tensor([0, 2], []), eager.tensor([2], [1, 2])],
+      (t, image, filter, bias) => conv2d(t, image, filter, { ...windows, bias }));
+    expect([...eager.read(out)]).toEqual([1, 2]);
   });
 
   test('argmax of no rows is empty, and of empty rows refused', () => {

@@ -143,7 +143,7 @@ function loadPixel(
 
 export function lowerConvolution(to: Lowering, op: Op & { kind: 'conv2d' }): void {
   const { image, filter, out, bias, activation, size: [sizeDown, sizeAcross] } = op;
-  const { value, count, numbers } = windowSizes(to, image, op);
+  const { value, count, depth, numbers } = windowSizes(to, image, op);
   const n = to.shapeOf(out).at(-1) ?? 0;
   const windows: AnySide = {
     value, type: 'f32', numbers: { ...numbers, sizeAcross }, line: cornerOf,
@@ -152,7 +152,7 @@ export function lowerConvolution(to: Lowering, op: Op & { kind: 'conv2d' }): voi
   runProduct(to, {
     name: 'conv2d', a: windows, b: realSide('b', filter, n, false), out, outFirst: 0, outWide: n,
     pieces: {
-      count: sizeDown * sizeAcross,
+      count: depth === 0 ? 0 : sizeDown * sizeAcross, // without channels nothing limits a window
       line: (k, sizes, corner, tap): Pixel => {
         const { image: of, top, left } = corner as Corner; // of `cornerOf`
         const [down, across] = placeOf(k, sizes, tap);

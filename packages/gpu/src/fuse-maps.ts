@@ -15,9 +15,14 @@ import { sameShape } from './shape.js';
  * FUSE-1: a map goes into its only reader, another map over the same shape and so the same rows, as
  *   long as the limits of expressions hold.
  * FUSE-2: values keep their numbers; those that became steps are no operation's any more.
+ * FUSE-3: a device computes again for each function of rows what that reads, so a map stays apart
+ *   where this would make more long functions than an expression without rows can have.
  */
 
 type MapOp = Extract<Op, { kind: 'map' }>;
+
+/** Functions of about a hundred instructions in a kernel; the others have a few. */
+const LONG: ReadonlySet<string> = new Set(['exp', 'log', 'tanh', 'erf', 'sin', 'cos']);
 
 /** @param program valid; its values are those of the result. */
 export function fuseMaps(program: Program): Program {
@@ -93,14 +98,15 @@ class Fusing {
 function join(map: MapOp, inner: MapOp, id: ValueId): MapOp | undefined {
   const inputs = [...new Set([...map.inputs.filter((input) => input !== id), ...inner.inputs])];
   if (inputs.length + map.outs.length > MAX_EXPRESSION_VALUES) return undefined;
+  const steps = [...map.expression.steps, ...inner.expression.steps];
+  const ofRows = steps.filter(isOfRow).length;
+  if (steps.length > MAX_EXPRESSION_STEPS || ofRows > MAX_ROW_FUNCTIONS) return undefined;
+  const long = steps.filter(({ kind }) => LONG.has(kind)).length;
+  if ((ofRows + 1) * long > MAX_EXPRESSION_STEPS) return undefined;
   const term = (input: ValueId): Term => inputTerm(inputs.indexOf(input));
   const [result] = results(inner.expression, inner.inputs.map(term));
   const terms = results(map.expression, map.inputs.map((input) =>
     input === id && result !== undefined ? result : term(input)));
-  const joint = map.expression.steps.length + inner.expression.steps.length;
-  if (joint > MAX_EXPRESSION_STEPS) return undefined;
-  const ofRows = [map, inner].flatMap(({ expression: { steps } }) => steps.filter(isOfRow)).length;
-  if (ofRows > MAX_ROW_FUNCTIONS) return undefined;
   return { ...map, expression: traceTerms(inputs.length, terms), inputs };
 }
 

@@ -1,5 +1,6 @@
 import type { Op, Shape } from '../contract.js';
-import { expression, readsRows } from '../expression.js';
+import { GpuError } from '../errors.js';
+import { expression, isOfRow, readsRows } from '../expression.js';
 import { shapeOfMap } from '../map-shape.js';
 import { elementCount } from '../shape.js';
 import { valueStrides } from '../strided-value.js';
@@ -23,14 +24,25 @@ import type { Lowering, StepValue } from './step.js';
 export function lowerMap(to: Lowering, op: Op & { kind: 'map' }): void {
   const shape = shapeOfMap(to.program, op);
   const isByRow = readsRows(op.expression);
-  runMap(to, {
+  const map: MapStep = {
     expression: op.expression,
     shape,
     inputs: op.inputs.map((value) =>
       ({ value, strides: valueStrides(to.program, value, shape.length) })),
     outs: op.outs.map((value) =>
       ({ value, isOfRow: isByRow && shape.at(-1) !== to.shapeOf(value).at(-1) })),
-  });
+  };
+  try {
+    runMap(to, map);
+  } catch (cause) {
+    // Of the kernel of a valid map nothing can be wrong but its length.
+    if (!(cause instanceof GpuError && cause.code === 'GPU_KERNEL_INVALID')) throw cause;
+    const { steps } = op.expression;
+    const message = `map: an expression of ${steps.length} steps with ` +
+      `${steps.filter(isOfRow).length} functions of rows, each of which computes what it reads ` +
+      'again, is too long for one kernel: divide it into several maps';
+    throw new GpuError('GPU_NOT_SUPPORTED', message, { cause });
+  }
 }
 
 export function runMap(to: Lowering, map: MapStep): void {

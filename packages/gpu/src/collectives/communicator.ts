@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
+import { checkArgument } from '../argument-check.js';
 import type {
   Channel, Collectives, Communicator, Span, Transfer,
 } from '../contract/collectives.js';
@@ -21,12 +22,14 @@ const NO_BYTES = new Uint8Array(0);
 
 /**
  * Makes a device a rank of a group; resolves when all ranks have come.
- * @throws GpuError GPU_OPTION_INVALID, GPU_NOT_SUPPORTED, GPU_GROUP_FAILED
+ * @throws GpuError GPU_ARGUMENT_INVALID, GPU_OPTION_INVALID, GPU_NOT_SUPPORTED, GPU_GROUP_FAILED
  */
 export async function joinGroup(
   collectives: Collectives,
   options: GroupOptions,
 ): Promise<Communicator> {
+  checkArgument('joinGroup: collectives', collectives, 'an object');
+  checkArgument('joinGroup: options', options, 'an object');
   const resolved = resolveGroupOptions(options);
   const communicator = new Rank(collectives.connect(resolved), resolved);
   await communicator.joined;
@@ -142,6 +145,7 @@ class Rank implements Communicator {
     this.#checkMember();
     if (this.#state === 'busy')
       throw new GpuError('GPU_LAUNCH_INVALID', `rank ${this.rank} is in a call: await that first`);
+    checkArgument('span', span, 'an object');
     const { buffer, first, length } = span;
     if (![first, length].every((count) => Number.isSafeInteger(count) && count >= 0))
       throw new GpuError('GPU_SHAPE_MISMATCH', `a span of ${length} elements from ${first} on`);

@@ -27,6 +27,10 @@ it.each<readonly [object, string]>([
   [{ worldSize: 0 }, 'worldSize is 0, must be an integer from 1 to 1024'],
   [{ timeoutMs: NaN }, 'timeoutMs is NaN, must be an integer from 1 to 2147483647'],
   [{ numerics: 'quick' }, 'numerics is quick, must be exact or fast'],
+  [{ rank: '0' }, "rank is '0', must be an integer from 0 to 1"],
+  [{ timers: undefined }, 'timers must be those of a runtime'],
+  [{ device: referenceDevice() }, 'device must be an open one, which a call of its factory gives'],
+  [{ group: { 0: 1 } }, 'group must be the Uint8Array that createGroup gave'],
   [{ size: 2 }, 'a group has no option size'],
 ])('%j is refused', async (options, message) => {
   await expect(pair().join(options)).rejects.toMatchObject({ code: 'GPU_OPTION_INVALID', message });
@@ -44,4 +48,28 @@ it('GPU_GROUP_FAILED: a rank that is there twice, and lengths that differ', asyn
     { reason: { code: 'GPU_GROUP_FAILED', message: 'rank 1 has left the group' } },
     { reason: { code: 'GPU_GROUP_FAILED', message: 'rank 0 sends 2 elements, 1 receives 1' } },
   ]);
+});
+
+it('GPU_GROUP_FAILED at once: a group of another memory(), and sizes that differ', async () => {
+  const { device, join } = pair();
+  const group = memory().createGroup(device);
+  await expect(joinGroup(memory(), { group, device, rank: 0, worldSize: 2, timers, timeoutMs: 1 }))
+    .rejects.toThrow('this memory() has not made the group: all ranks need the same one');
+  const joining = join({ timeoutMs: 1 });
+  await expect(join({ rank: 1, worldSize: 3, timeoutMs: 1 }))
+    .rejects.toThrow('rank 1 has worldSize 3, those before it have 2');
+  await expect(Promise.all([joining, join({ rank: 1 })])).resolves.toHaveLength(2);
+});
+
+it('COLLECTIVES-3: who gives up joining ends the waiting of those that have come', async () => {
+  const { join } = pair();
+  const ends = await Promise.allSettled(
+    [join({ worldSize: 3, timeoutMs: 1 }), join({ rank: 1, worldSize: 3, timeoutMs: 500 })]);
+  expect(ends[1]).toMatchObject({ reason: { message: 'rank 0 has left the group' } });
+});
+
+it('COLLECTIVES-4: a call without a span is refused', async () => {
+  const alone = await pair().join({ worldSize: 1 });
+  await expect(alone.allReduce(undefined as never))
+    .rejects.toThrow('span is undefined, needed is an object');
 });

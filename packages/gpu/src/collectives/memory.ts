@@ -8,23 +8,34 @@ import { ELEMENT_BYTES } from '../kernel/launch-check.js';
  */
 export function memory(): Collectives {
   /** Groups that wait for a rank; a whole one is kept by its ranks alone. */
-  const forming = new Map<string, Map<number, MemoryChannel>>();
+  const forming = new Map<number, Forming>();
   let groups = 0;
   return {
     createGroup: () => new Uint8Array(Float64Array.of(++groups).buffer),
     connect(membership) {
       const { group, rank, worldSize } = membership;
-      const key = `${group.join()} of ${worldSize}`;
-      const ranks = forming.get(key) ?? new Map<number, MemoryChannel>();
+      const [id = 0] = group.length === 8 ? new Float64Array(Uint8Array.from(group).buffer) : [];
+      if (!(id >= 1 && id <= groups))
+        fail('this memory() has not made the group: all ranks need the same one');
+      const found: Forming = forming.get(id) ?? { worldSize, ranks: new Map() };
+      const { ranks } = found;
+      if (found.worldSize !== worldSize)
+        fail(`rank ${rank} has worldSize ${worldSize}, those before it have ${found.worldSize}`);
       if (ranks.has(rank)) fail(`the group has a rank ${rank} already`);
       const channel = new MemoryChannel(membership, ranks, () => {
-        if (forming.get(key) === ranks) forming.delete(key);
+        if (forming.get(id) === found) forming.delete(id);
       });
-      forming.set(key, ranks.set(rank, channel));
-      if (ranks.size === worldSize) forming.delete(key);
+      ranks.set(rank, channel);
+      if (ranks.size === worldSize) forming.delete(id);
+      else forming.set(id, found);
       return channel;
     },
   };
+}
+
+interface Forming {
+  readonly worldSize: number;
+  readonly ranks: Map<number, MemoryChannel>;
 }
 
 class MemoryChannel implements Channel {
@@ -52,7 +63,11 @@ class MemoryChannel implements Channel {
   }
 
   poll(): boolean {
-    if (this.#ranks.size < this.#membership.worldSize) return false;
+    if (this.#ranks.size < this.#membership.worldSize) {
+      // Nobody joins these ranks any more once one has left.
+      for (const rank of this.#ranks.keys()) this.#living(rank);
+      return false;
+    }
     this.#receives = this.#receives.filter((transfer) => !this.#receive(transfer));
     for (const peer of this.#sent.keys()) this.#living(peer);
     return this.#receives.length === 0 && this.#sent.size === 0;

@@ -28,6 +28,11 @@ export function resolveGroupOptions(options: GroupOptions): Required<GroupOption
   if (unknown !== undefined) refuse(`a group has no option ${unknown}`);
   if (numerics !== 'exact' && numerics !== 'fast')
     refuse(`numerics is ${String(numerics)}, must be exact or fast`);
+  // Callers without types; timers would be missed only when a rank is late.
+  if (!(group instanceof Uint8Array)) refuse('group must be the Uint8Array that createGroup gave');
+  if (device?.info === undefined)
+    refuse('device must be an open one, which a call of its factory gives');
+  if (timers?.sleep === undefined) refuse('timers must be those of a runtime');
   checkInteger('worldSize', worldSize, 1, MAX_SHARDS);
   checkInteger('rank', rank, 0, worldSize - 1);
   checkInteger('timeoutMs', timeoutMs, 1, 2 ** 31 - 1);
@@ -37,7 +42,8 @@ export function resolveGroupOptions(options: GroupOptions): Required<GroupOption
 /** @throws GpuError GPU_OPTION_INVALID */
 export function checkInteger(name: string, value: number, least: number, most: number): void {
   if (Number.isInteger(value) && value >= least && value <= most) return;
-  refuse(`${name} is ${value}, must be an integer from ${least} to ${most}`);
+  const shown = typeof value === 'string' ? `'${String(value)}'` : value;
+  refuse(`${name} is ${shown}, must be an integer from ${least} to ${most}`);
 }
 
 function refuse(message: string): never {

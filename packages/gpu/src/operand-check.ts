@@ -68,8 +68,8 @@ export function leadingAxes(what: string, a: Shape, b: Shape): Shape {
 /** The shape of `concat`. */
 export function joinedShape(what: string, a: Shape, b: Shape, axis: number): Shape {
   const [size, more] = [a[axis], b[axis]];
-  const isAxis = size !== undefined && more !== undefined;
-  if (isAxis && sameShape(a.with(axis, more), b)) return a.with(axis, size + more);
+  if (size === undefined) return mismatch(`${what} of ${formatShape(a)}: it has no axis ${axis}`);
+  if (more !== undefined && sameShape(a.with(axis, more), b)) return a.with(axis, size + more);
   return mismatch(`${what}: ${formatShape(a)} and ${formatShape(b)} along axis ${axis}, all ` +
     'other axes are the same');
 }

@@ -128,6 +128,10 @@ test.each<[string, Build, string]>([
     'a negative margin of axis 0', (tape, a) => pad(tape, a, [{ axis: 0, before: -1, after: 0 }]),
     'pad of (2, 2, 3): -1 before and 0 after axis 0',
   ],
+  [
+    'two along an axis from the end', (tape, a) => concat(tape, [a, a], -1),
+    'concat of (2, 2, 3): it has no axis -1',
+  ],
   ['nothing side by side', (tape) => concat(tape, [], 1), 'concat of no tensors'],
   [
     'another number of elements', (tape, a) => reshape(tape, a, [4, 2]),

@@ -1,10 +1,11 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { rmSync, writeFileSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import type { LockAttempt, Random } from '../contract.js';
 import { seededRandom } from '../random.js';
@@ -29,6 +30,12 @@ afterEach(async () => {
 /** As a process sees it to which all others are alive, and of this birth. */
 function storageOf(pid: number, birth: string) {
   const processes = { pid, isAlive: () => true, birthOf: () => birth, locks: new Set<string>() };
+  return storageOn(nodeFiles, { root }, processes);
+}
+
+/** The first process of a container, which sees no other. */
+function containerStorage() {
+  const processes = { ...nodeProcesses, pid: 1, isAlive: () => false, locks: new Set<string>() };
   return storageOn(nodeFiles, { root }, processes);
 }
 
@@ -307,5 +314,47 @@ describe('locks between processes', () => {
     await rm(join(root, '....a.guard.guard.guard.guard'));
     expect((await storage.lock('a')).kind).toBe('taken');
     expect(await readdir(root)).toEqual(['a']);
+  });
+});
+
+describe.runIf(spawnSync('flock', ['--help']).error === undefined)('locks of containers', () => {
+  it('LOCK-1: one has it, of processes that have one id and do not see each other', async () => {
+    const attempts = await Promise.all([1, 2, 3].map(() => containerStorage().lock('lock')));
+    expect(attempts.map(({ kind }) => kind).toSorted()).toEqual(['held', 'held', 'taken']);
+    expect(await containerStorage().lock('lock')).toEqual({ kind: 'held', holder: 'process 1' });
+    for (const attempt of attempts) if (attempt.kind === 'taken') await attempt.release();
+    expect(await readdir(root)).toEqual([]);
+  });
+
+  it('LOCK-2: it is free when its holder was killed', async () => {
+    const storage = new URL('../../dist/storage/node-storage.js', import.meta.url).href;
+    const program = `const { nodeStorage } = await import(${JSON.stringify(storage)});
+      console.log((await nodeStorage({ root: '.' }).lock('lock')).kind);
+      process.stdin.resume();`;
+    const holder = spawn(process.execPath, ['--input-type=module', '-e', program], { cwd: root });
+    onTestFinished(() => void holder.kill());
+    await once(holder.stdout, 'data');
+    expect((await containerStorage().lock('lock')).kind).toBe('held');
+    holder.kill('SIGKILL');
+    await once(holder, 'exit');
+    expect((await containerStorage().lock('lock')).kind).toBe('taken');
+  });
+
+  it('LOCK-1: a file that has gone while the kernel was asked is not left over', async () => {
+    const path = join(root, 'lock');
+    await writeFile(path, '');
+    const answer = nodeProcesses.kernel?.isLeft(path);
+    rmSync(path);
+    writeFileSync(path, '');
+    expect(await answer).toBe(false);
+  });
+
+  it('ids alone decide where there is no flock', async () => {
+    vi.stubEnv('PATH', root);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await writeFile(join(root, 'lock'), `${process.ppid}\n`);
+    expect((await nodeStorage({ root }).lock('lock')).kind).toBe('held');
+    await writeFile(join(root, 'lock'), `${NO_PID}\n`);
+    expect((await nodeStorage({ root }).lock('lock')).kind).toBe('taken');
   });
 });

@@ -7,14 +7,19 @@
  * a lock of its own beside it: of two who find the same dead holder, the slower cannot remove the
  * lock that the faster has taken since; (3) within a process the table of its locks decides, so a
  * file with its own id is of an earlier process of the same id. The table is one of a thread:
- * threads of one process do not exclude each other; (4) the file names its holder's birth too, so
- * that another process with that id, as after a restart of the machine, is not taken for it.
+ * only (5) keeps threads apart; (4) the file names its holder's birth too, so that another process
+ * with that id, as after a restart of the machine, is not taken for it; (5) where the kernel can,
+ * it locks the file from before its link until after its removal, and a file that it locks is held
+ * whatever id is in it: the holder may be in another container.
  */
+import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
 import { isMissing } from './files.js';
 import type { Files } from './files.js';
+import { kernelLocks } from './kernel-locks.js';
+import type { KernelLocks } from './kernel-locks.js';
 
 /** The processes of the machine, as one of them sees them. */
 export interface Processes {
@@ -25,6 +30,8 @@ export interface Processes {
   birthOf(pid: number): string;
   /** Paths of the locks that this process has or is about to take. */
   readonly locks: Set<string>;
+  /** Without it, ids alone decide. */
+  readonly kernel?: KernelLocks | undefined;
 }
 
 /** Whom a file names. */
@@ -48,6 +55,8 @@ export class ProcessLock {
   #path: string;
   readonly #files: Files;
   readonly #processes: Processes;
+  /** What ends the kernel's locks, by the paths of the lock and its guards. */
+  readonly #unlocks = new Map<string, () => void>();
   #isTaken = false;
 
   constructor(path: string, files: Files, processes: Processes) {
@@ -70,7 +79,7 @@ export class ProcessLock {
       holder = await this.#takeFile(this.#path, GUARDS_MAX);
       this.#isTaken = holder === undefined;
     } finally {
-      if (!this.#isTaken) locks.delete(this.#path);
+      if (!this.#isTaken) this.#letGo();
     }
     return holder;
   }
@@ -78,8 +87,15 @@ export class ProcessLock {
   /** Gives it back; what was not taken, or is given back already, stays as it is. */
   async release(): Promise<void> {
     if (!this.#isTaken) return;
-    await this.#files.remove(this.#path);
+    await this.#giveBack(this.#path);
     this.#isTaken = false;
+    this.#letGo();
+  }
+
+  /** A file that a failure has left is as one of an ended process from now on. */
+  #letGo(): void {
+    for (const unlock of this.#unlocks.values()) unlock();
+    this.#unlocks.clear();
     this.#processes.locks.delete(this.#path);
   }
 
@@ -88,7 +104,7 @@ export class ProcessLock {
       if (await this.#link(path)) return undefined;
       const holder = await this.#holderOf(path);
       if (holder === undefined) continue;
-      if (this.#isHeldBy(holder)) return holder.pid;
+      if (this.#isHeldBy(holder) || !await this.#isLeft(path)) return holder.pid;
       if (guardsLeft === 0) throw new Error(`${path} and its guards are of ended processes`);
       const other = await this.#removeStale(path, guardsLeft - 1);
       if (other !== undefined) return other;
@@ -102,25 +118,44 @@ export class ProcessLock {
     const other = await this.#takeFile(guard, guardsLeft);
     if (other !== undefined) return other;
     try {
-      const holder = await this.#holderOf(path);
+      // The kernel first: a file that it calls left is still the same when it is read.
+      const holder = await this.#isLeft(path) ? await this.#holderOf(path) : undefined;
       if (holder !== undefined && !this.#isHeldBy(holder)) await this.#files.remove(path);
     } finally {
-      await this.#files.remove(guard);
+      await this.#giveBack(guard);
     }
     return undefined;
   }
 
+  async #giveBack(path: string): Promise<void> {
+    await this.#files.remove(path);
+    this.#unlocks.get(path)?.();
+    this.#unlocks.delete(path);
+  }
+
+  async #isLeft(path: string): Promise<boolean> {
+    return await this.#processes.kernel?.isLeft(path) ?? true;
+  }
+
   async #link(path: string): Promise<boolean> {
-    const { pid, birthOf } = this.#processes;
+    const { pid, birthOf, kernel } = this.#processes;
     const line = `${pid} ${birthOf(pid)}`.trimEnd();
-    const candidate = join(dirname(path), `.${basename(path)}.${pid}`);
+    // Processes of two containers may have one id.
+    const own = kernel === undefined ? pid : randomUUID();
+    const candidate = join(dirname(path), `.${basename(path)}.${own}`);
     // One that an earlier process of this id left may be linked: it must not be written to.
     await this.#files.remove(candidate);
     const file = await this.#files.open(candidate, 'create');
+    let unlock: (() => void) | undefined;
+    let isLinked = false;
     try {
       await file.write(new TextEncoder().encode(`${line}\n`), 0).finally(file.close);
-      return await this.#files.link(candidate, path);
+      unlock = await kernel?.hold(candidate);
+      isLinked = await this.#files.link(candidate, path);
+      return isLinked;
     } finally {
+      if (isLinked && unlock !== undefined) this.#unlocks.set(path, unlock);
+      else unlock?.();
       await this.#files.remove(candidate);
     }
   }
@@ -171,6 +206,7 @@ function isZombie(pid: number): boolean {
 export const nodeProcesses: Processes = Object.freeze({
   pid: process.pid,
   locks: new Set<string>(),
+  kernel: kernelLocks,
   isAlive: (pid: number) => {
     try {
       process.kill(pid, 0);

@@ -255,8 +255,8 @@ export function storageOn(
 }
 
 /**
- * Storage in the files of a folder. Its locks are between processes of one machine: threads of one
- * process do not exclude each other.
+ * Storage in the files of a folder. Its locks are between processes of one machine. Containers, and
+ * threads of one process, exclude each other only on Linux and with the program `flock`.
  * @throws RuntimeError RUNTIME_OPTION_INVALID
  */
 export function nodeStorage(options: NodeStorageOptions): Storage {

@@ -132,6 +132,38 @@ describe('wsTransport against peers that misbehave', () => {
     expect(errors).toContainEqual(expect.objectContaining({ code: 'RUNTIME_CONNECTION_CLOSED' }));
   });
 
+  it.each<[string, (stranger: WebSocket) => void]>([
+    ['closes', (stranger) => stranger.close()],
+    ['sends a text', (stranger) => stranger.send('a text')],
+  ])('does so too with one that %s', async (_, end) => {
+    const { listener, server } = await wsListening({ closeTimeoutMs: 20 });
+    const stranger = new WebSocket(listener.address);
+    onTestFinished(() => stranger.terminate());
+    await once(stranger, 'open');
+    stranger.pause();
+    const destroy = vi.spyOn(Socket.prototype, 'destroy').mockClear();
+    end(stranger);
+    await server.closed;
+    const errors = destroy.mock.calls.flat();
+    expect(errors).toContainEqual(expect.objectContaining({ code: 'RUNTIME_CONNECTION_CLOSED' }));
+  });
+
+  it('bounds the frames that wait, of which each takes far more than its bytes', async () => {
+    const { listener, accepted } = await wsListening({ bufferedBytesMax: 2 ** 17 });
+    const stranger = new WebSocket(listener.address);
+    onTestFinished(() => stranger.terminate());
+    await once(stranger, 'open');
+    const connection = await accepted;
+    const fill = (frames: number): void => {
+      while (connection.bufferedBytes === 0) connection.send(new Uint8Array(2 ** 16));
+      for (let count = 0; count < frames; count += 1) connection.send(new Uint8Array(1));
+    };
+    fill(16_384);
+    expect(() => fill(1)).toThrow(expect.objectContaining({ code: 'RUNTIME_SEND_BUFFER_FULL' }));
+    await expect.poll(() => connection.bufferedBytes, { timeout: 10_000 }).toBe(0);
+    expect(() => fill(100)).not.toThrow();
+  });
+
   it('answers a request that is no upgrade with 426', async () => {
     const { listener } = await wsListening();
     const { port } = new URL(listener.address);

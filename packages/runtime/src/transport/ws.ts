@@ -27,6 +27,22 @@ type Accept = (connection: Connection) => ConnectionHandler;
 /** RFC 6455 section 7.4.1. */
 const CLOSE = Object.freeze({ normal: 1_000, unsupported: 1_003, none: 1_005, tooLarge: 1_009 });
 
+/** What Node takes to keep a frame that waits, besides its bytes: 318 as measured on Node 20. */
+const WAITING_FRAME_BYTES = 320;
+/** So many may wait however low `bufferedBytesMax` is. */
+const WAITING_FRAMES_MIN = 16_384;
+const BINARY = Object.freeze({ binary: true });
+
+/** Tells when a close begins: ws calls `close` itself for a peer that closes or breaks a rule. */
+class TellingSocket extends WebSocket {
+  onClosing: (() => void) | undefined;
+
+  override close(code?: number, data?: string | Buffer): void {
+    if (this.readyState === WebSocket.OPEN) this.onClosing?.();
+    super.close(code, data);
+  }
+}
+
 function errorCode(error: Error | undefined): string {
   return (error as NodeJS.ErrnoException | undefined)?.code ?? '';
 }
@@ -37,11 +53,14 @@ class WsConnection implements Connection {
   readonly #options: ResolvedOptions;
   /** What the WebSocket writes to. */
   readonly #stream: () => Duplex | null | undefined;
+  /** Frames that wait behind another. */
+  #waiting = 0;
+  readonly #written = (): void => void (this.#waiting -= 1);
   #isClosing = false;
   #error: Error | undefined;
 
   constructor(
-    socket: WebSocket,
+    socket: TellingSocket,
     stream: () => Duplex | null | undefined,
     remote: string,
     options: ResolvedOptions,
@@ -50,6 +69,7 @@ class WsConnection implements Connection {
     this.#stream = stream;
     this.remote = remote;
     this.#options = options;
+    socket.onClosing = () => this.#expire();
     socket.on('error', (error) => {
       this.#error ??= error;
     });
@@ -77,20 +97,35 @@ class WsConnection implements Connection {
     if (this.#isClosing || this.#socket.readyState !== WebSocket.OPEN) {
       throw connectionClosed(this.remote);
     }
-    requireRoom(frame, this.#socket.bufferedAmount, this.#options);
-    this.#socket.send(frame, { binary: true });
+    const { bufferedBytes } = this;
+    requireRoom(frame, bufferedBytes, this.#options);
+    if (bufferedBytes === 0) return this.#socket.send(frame, BINARY);
+    const kept = Math.floor(this.#options.bufferedBytesMax / WAITING_FRAME_BYTES);
+    if (this.#waiting >= Math.max(kept, WAITING_FRAMES_MIN)) {
+      const message = `${this.#waiting} frames wait for the peer, which is the limit`;
+      throw new RuntimeError('RUNTIME_SEND_BUFFER_FULL', message);
+    }
+    this.#waiting += 1;
+    this.#socket.send(frame, BINARY, this.#written);
   }
 
   close(): void {
     if (this.#isClosing) return;
     this.#isClosing = true;
     if (this.#socket.readyState === WebSocket.CLOSED) return;
-    // Before the timer of ws, which gives no error: Node would make one for each write that waits,
-    // and hold up the thread for seconds.
+    // A peer that has ended its half without a close has begun none.
+    if (this.#socket.readyState === WebSocket.CLOSING) this.#expire();
+    this.#socket.close(CLOSE.normal);
+  }
+
+  /**
+   * Before the timer of ws, which gives no error: Node would make one for each write that waits,
+   * and hold up the thread for seconds.
+   */
+  #expire(): void {
     const expire = (): void => void this.#stream()?.destroy(connectionClosed(this.remote));
     const timer = setTimeout(expire, this.#options.closeTimeoutMs);
     this.#socket.once('close', () => clearTimeout(timer));
-    this.#socket.close(CLOSE.normal);
   }
 
   #cause(code: number): Error | undefined {
@@ -146,6 +181,7 @@ class WsTransport implements Transport {
       socket.destroy();
     });
     const upgrade = new WebSocketServer({
+      WebSocket: TellingSocket,
       noServer: true,
       clientTracking: false,
       // Any page may have its browser connect to loopback; only browsers name an origin.
@@ -173,7 +209,7 @@ class WsTransport implements Transport {
       this.#parse(address);
       const { connectTimeoutMs, security } = this.#options;
       let upgrade: ClientRequest | undefined;
-      const socket = new WebSocket(address, {
+      const socket = new TellingSocket(address, {
         ...security?.connecting(),
         ...this.#socketOptions(),
         followRedirects: false,

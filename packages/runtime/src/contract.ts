@@ -168,6 +168,7 @@ export interface Cache {
  *
  * CODEC-1: a value that `encode` takes is decoded as an equal value of the same type.
  * CODEC-2: what would not come back equal is refused (RUNTIME_CODEC_UNSUPPORTED), never changed.
+ *   But fields that were added to an array, a Map, a Set or a date are left out unseen.
  * CODEC-3: `decode` reads any bytes without side effects and throws nothing but RuntimeError.
  */
 export interface Codec {

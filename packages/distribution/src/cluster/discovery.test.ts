@@ -35,6 +35,11 @@ describe('discovery', () => {
   it.each([
     ['tcp://me:sec #ret@a:1', 'tcp://…@a:1'],
     ['me:s@c:1 #r #et@a:1', '…@a:1'],
+    ['tcp://me:1234 #ret@a:1', 'tcp://…@a:1'],
+    ['tcp://me:1234 # ret@a:1 # old', 'tcp://…@a:1'],
+    ['tcp://me:123456 # and so@a', 'tcp://…@a'],
+    ['tcp://a:1 # by ssh ada@shop:22', 'tcp://a:1'],
+    ['tcp://a:1 #ada@shop', 'tcp://a:1'],
     ['tcp://a:1 # ask ada@shop', 'tcp://a:1'],
     ['unix:/a #ada@shop', 'unix:/a'],
   ])('by a file tells a password from a comment in %j', async (line, shown) => {

@@ -64,13 +64,19 @@ type ReadFile = (path: string) => Promise<string>;
 /** Errors hide a login by its `@`, which must not go with what only looks like a comment. */
 function withoutComment(line: string): string {
   const address = line.replace(/(^|\s)#.*/s, '').trim();
-  const isWhole = !address.includes(':') || /^unix:\/|^[^@]*:\d+$/.test(address);
+  const port = Number(/^[^@]*:(\d+)$/.exec(address)?.[1]);
+  // Digits may be the beginning of a password as well as a port.
+  const goesOn = /^\s+#\s*\S*@\S+:\d+(\s|$)/.test(line.trimStart().slice(address.length));
+  const isWhole = !address.includes(':') || address.startsWith('unix:/')
+    || (port <= 65_535 && !goesOn);
   return isWhole ? address : line.replace(/\s#[^@]*$/, '').trim();
 }
 
 /**
  * One address a line; a `#` that begins a word begins a comment, so that none cuts an address with
- * a login in two. The file may change at any time.
+ * a login in two. A comment whose first word ends in `@host:port` is taken for the rest of a login.
+ * With more words between, `me:1234 # a b@host:1` is the address `me:1234`, which messages show.
+ * The file may change at any time.
  */
 export function seedFile(
   path: string,

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { blockHeapWords, createBlockHeap } from './block-heap.js';
 import type { BlockHeap } from './block-heap.js';
-import { BLOCK_BYTES_MAX } from './block-heap-thread.js';
+import { BLOCK_BYTES_MAX, COUNT_STEP } from './block-heap-thread.js';
 import { bufferWords, createBuffers, OWNER_MAX } from './buffers.js';
 import type { BufferHandle, BufferThread } from './buffers.js';
-import { LEASES_MAX } from './lease-table.js';
+import { LEASES_MAX, LeaseTable, leaseTableWords } from './lease-table.js';
 
 const THREADS = 3;
 const LEASES = 4;
@@ -83,6 +83,29 @@ describe('buffers', () => {
     }));
     mine.release(second);
     expect(mine.allocate(1, 7)).toEqual({ block: 1, generation: heap.generation(1) });
+  });
+
+  it('BUFFER-2: no handle is that of a buffer that was freed while it was lent', () => {
+    const { ends: [mine] } = open();
+    const handle = allocate(mine, 64, 7);
+    mine.lease(handle, 20);
+    mine.free(handle);
+    const forged = { block: handle.block, generation: handle.generation + COUNT_STEP };
+    for (const use of [
+      (): unknown => mine.bytes(forged), (): unknown => mine.owner(forged),
+      (): unknown => mine.transfer(forged, 9), (): unknown => mine.free(forged),
+      (): unknown => mine.lease(forged, 9), (): unknown => mine.leaseCount(forged),
+    ]) expect(use).toThrow('it was freed');
+  });
+
+  it('LEASE-6: a count looks at no place that was never used', () => {
+    const words = new Int32Array(leaseTableWords(LEASES_MAX));
+    const table = new LeaseTable(words, 0, LEASES_MAX);
+    const [first] = [table.claim(0, 5), table.claim(0, 5)];
+    table.end(first);
+    // What a look at any later place would count.
+    words.fill(5, leaseTableWords(0) + LEASES_MAX + 2, leaseTableWords(0) + 2 * LEASES_MAX);
+    expect(table.countOf(5)).toBe(1);
   });
 
   it('BUFFER-1: a buffer that is lent moves to another owner', () => {

@@ -356,7 +356,11 @@ class BufferEnd implements BufferThread {
   }
 
   #check(handle: BufferHandle): void {
-    if (!this.#memory.heap.isLive(handle.block, handle.generation)) throw this.#stale(handle);
+    const { block, generation } = handle;
+    // A buffer that was given up stays live, in its next generation, while it is lent.
+    const isOwned = this.#memory.heap.isLive(block, generation)
+      && Atomics.load(this.#words, this.#ownerWord(block)) > 0;
+    if (!isOwned) throw this.#stale(handle);
   }
 
   #stale({ block, generation }: BufferHandle): MemoryError {

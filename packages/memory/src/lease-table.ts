@@ -17,6 +17,8 @@
  * LEASE-4: a thread that ends anywhere stops nobody: `markedBy` finds the leases with its mark,
  * which nobody has; its successor ends them.
  * LEASE-5: when all leases are held, `claim` answers −1.
+ * LEASE-6: the lowest free place is claimed, and counted as used before its target is written. So
+ * `countOf` walks about as many places as were ever held at once, and LEASE-2 holds for the bound.
  *
  * Threads: all, each with its own index. Look-ups walk the table by plain loads (Node 20: 1 ns
  * each against 18): what they find is confirmed by an exchange, and LEASE-2 orders what they miss.
@@ -39,10 +41,11 @@ export function leaseTableWords(count: number): number {
   return LINE_WORDS + 3 * count;
 }
 
-/** A table over zeroed words. The first line counts the leases that have ended. */
+/** A table over zeroed words. The first line counts the ended leases and the used places. */
 export class LeaseTable {
   readonly #words: Int32Array;
   readonly #ended: number;
+  readonly #used: number;
   readonly #lessees: number;
   readonly #targets: number;
   readonly #generations: number;
@@ -51,6 +54,7 @@ export class LeaseTable {
   constructor(words: Int32Array, word: number, count: number) {
     this.#words = words;
     this.#ended = word;
+    this.#used = word + 1;
     this.#lessees = word + LINE_WORDS;
     this.#targets = this.#lessees + count;
     this.#generations = this.#targets + count;
@@ -63,6 +67,11 @@ export class LeaseTable {
     for (let index = 0; index < this.#count; index++) {
       const at = this.#lessees + index;
       if (words[at] !== 0 || Atomics.compareExchange(words, at, 0, -1 - thread) !== 0) continue;
+      // Another may have passed this place, and raised the count, since it was claimed.
+      for (let used = Atomics.load(words, this.#used); used <= index;) {
+        const found = Atomics.compareExchange(words, this.#used, used, index + 1);
+        used = found === used ? index + 1 : found;
+      }
       Atomics.store(words, this.#targets + index, target);
       return index;
     }
@@ -115,8 +124,9 @@ export class LeaseTable {
   /** How many leases a target has, those being made or ended included. */
   countOf(target: number): number {
     const words = this.#words;
+    const used = Atomics.load(words, this.#used);
     let count = 0;
-    for (let index = 0; index < this.#count; index++) {
+    for (let index = 0; index < used; index++) {
       if (words[this.#targets + index] === target) count += 1;
     }
     Atomics.load(words, this.#ended);

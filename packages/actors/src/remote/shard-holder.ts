@@ -97,7 +97,8 @@ export class ShardHolder {
     this.#hosts.set(name, hosts);
     if (detail === 1) hosts.add(peer);
     else hosts.delete(peer);
-    this.assign();
+    const type = this.#types.get(name);
+    if (type !== undefined) for (const shard of type.shards) this.#assign(type, shard);
   }
 
   /** Tells a node that is new what this one hosts and holds. */

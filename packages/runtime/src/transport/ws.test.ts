@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
 import { connect as connectSocket, Socket } from 'node:net';
 import type { AddressInfo } from 'node:net';
 
@@ -146,6 +147,22 @@ describe('wsTransport against peers that misbehave', () => {
     await server.closed;
     const errors = destroy.mock.calls.flat();
     expect(errors).toContainEqual(expect.objectContaining({ code: 'RUNTIME_CONNECTION_CLOSED' }));
+  });
+
+  it('ends in time a peer that has ended its half without a close and does not read', async () => {
+    const { listener, server, accepted } = await wsListening({ closeTimeoutMs: 20 });
+    const stranger = new WebSocket(listener.address);
+    onTestFinished(() => stranger.terminate());
+    const [{ socket }] = await once(stranger, 'upgrade') as [IncomingMessage];
+    stranger.pause();
+    const connection = await accepted;
+    // More than the system's buffers take, or our own end would go through.
+    while (connection.bufferedBytes < 2 ** 24) connection.send(new Uint8Array(2 ** 16));
+    socket.end();
+    await vi.waitFor(() => expect(() => connection.send(new Uint8Array(1)))
+      .toThrow(expect.objectContaining({ code: 'RUNTIME_CONNECTION_CLOSED' })), 5_000);
+    connection.close();
+    await expect(server.closed).resolves.toBe(undefined);
   });
 
   it('bounds the frames that wait, of which each takes far more than its bytes', async () => {

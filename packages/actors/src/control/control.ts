@@ -69,7 +69,9 @@ export class Control implements SupervisedActors {
   readonly #thread: ActorThread;
   readonly #sleeper: Sleeper;
   readonly #nodes = new Map<number, ActorNode>();
-  readonly #finalEnds = new FinalEnds(({ low, high }) => this.#thread.isAlive(low, high));
+  /** While the system stops, a worker that dies has no successor who would end its actors. */
+  readonly #finalEnds = new FinalEnds(({ low, high }) =>
+    this.#stopping === undefined && this.#thread.isAlive(low, high));
   readonly #requests: TreeRequests;
   readonly #workers: Workers;
   readonly #watchdog: Watchdog;
@@ -380,6 +382,7 @@ export class Control implements SupervisedActors {
   async #stop(): Promise<void> {
     await this.#exchange?.clusterActors.shards.leave();
     this.#workers.stopSuccession();
+    this.#finalEnds.look();
     await this.#requests.stop();
     this.#watchdog.stop();
     await this.#workers.stop();

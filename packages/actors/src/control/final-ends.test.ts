@@ -37,6 +37,7 @@ const Lingerer = actor(import.meta.url, 'Lingerer', {
 const systemOf = (): SteppedSystem =>
   steppedSystem({ behaviours: [Named, Stillborn, Lingerer], workers: 1 });
 const ONE = supervisor({ children: [child('c', Named)] });
+const POOL = supervisor({ strategy: 'simpleOneForOne', children: template(Named) });
 
 /** Whether the name is held when a call has ended, if the worker is always the last to move. */
 async function isHeldAfter(system: SteppedSystem, call: Promise<unknown>): Promise<boolean> {
@@ -66,10 +67,42 @@ test('SUPERVISION-6: and when a child was deleted', async () => {
 
 test('SUPERVISION-6: and when one of a template was terminated', async () => {
   const system = systemOf();
-  const spec = supervisor({ strategy: 'simpleOneForOne', children: template(Named) });
-  const pool = await settled(system, system.supervise('T', spec));
+  const pool = await settled(system, system.supervise('T', POOL));
   const one = await settled(system, pool.startChild());
   expect(await isHeldAfter(system, pool.terminateChild(one))).toBe(false);
+});
+
+test.each(['stop', 'terminateChild'])('SUPERVISION-6: and of added children, after %s', async (
+  call,
+) => {
+  const system = systemOf();
+  const spec = supervisor({ children: [child('pool', POOL)] });
+  const tree = await settled(system, system.supervise('T', spec));
+  await settled(system, tree.supervisor('pool').startChild());
+  const ended = call === 'stop' ? tree.stop() : tree.terminateChild('pool');
+  expect(await isHeldAfter(system, ended)).toBe(false);
+});
+
+test.each(['added', 'temporary'])('SUPERVISION-6: a restart waits for the %s child', async (
+  kind,
+) => {
+  const system = steppedSystem({ behaviours: [Named, Lingerer], workers: 2 });
+  const first = kind === 'added'
+    ? child('pool', POOL)
+    : child('pool', Named, undefined, { restart: 'temporary', worker: 1 });
+  const children = [first, child('last', Lingerer, undefined, { worker: 0 })];
+  const spec = supervisor({ strategy: 'oneForAll', children });
+  const tree = await settled(system, system.supervise('T', spec));
+  if (kind === 'added')
+    await settled(system, tree.supervisor('pool', Named).startChild(undefined, { worker: 1 }));
+  const last = tree.ref('last', Lingerer);
+  last.tell.fail({ hangs: 0 });
+  for (let round = 1; round < 99 && last.incarnation === 1; round++) {
+    for (const end of system.ends)
+      if (end.hasWork && (end !== system.workers[1] || round % 8 === 0)) end.step();
+    await new Promise(setImmediate);
+  }
+  expect([last.incarnation, system.main.names.whereis('it')]).toEqual([2, undefined]);
 });
 
 test('SUPERVISION-6: and when a start has failed', async () => {

@@ -17,7 +17,8 @@
  *   reason, and never a failure.
  * SUPERVISION-5: a supervisor does one thing at a time with its group. A failure in the midst of
  *   it takes over: what is under way is dropped, and the group stopped and started anew.
- * SUPERVISION-6: a request that ends actors for good is answered when they have ended.
+ * SUPERVISION-6: a request that ends actors for good is answered when they have ended. A stop
+ *   and a group's restart wait for those that they end, too: the next may want their names.
  * SUPERVISION-7: the `terminate` of a child that exits by itself has the time of a stop too; where
  *   that is none, the default.
  */
@@ -47,7 +48,7 @@ export interface SupervisedActors {
   kill(id: IdWords): void;
   /** Ends an actor that is down for good. */
   release(id: IdWords): void;
-  /** Resolves when actors that were released have ended. */
+  /** Resolves when actors that were released have ended, or the system stops. */
   ended(ids: readonly IdWords[]): Promise<void>;
   /**
    * Makes a supervisor's block. @param epoch of the lease that a tree runs under, of a root

@@ -268,11 +268,12 @@ export class SupervisorNode implements Node, Parent {
     }
     group.phase = 'waiting';
     const text = 'its group is restarted';
-    for (const member of members) {
-      if (member.plan.restart !== 'temporary') continue;
-      this.forget(member);
-      this.#actors.emit({ kind: 'exit', actor: member.path, reason: 'shutdown', text });
-    }
+    const gone = members.filter(({ plan }) => plan.restart === 'temporary');
+    const ids = gone.flatMap((member) => this.forget(member));
+    for (const { path } of gone)
+      this.#actors.emit({ kind: 'exit', actor: path, reason: 'shutdown', text });
+    if (ids.length > 0) await this.#actors.ended(ids);
+    if (era !== this.#era) return;
     const start = (): void => {
       group.phase = 'starting';
       void this.#startAll(members, era);
@@ -350,7 +351,9 @@ export class SupervisorNode implements Node, Parent {
     if (this.spec.strategy === 'simpleOneForOne')
       await Promise.all(children.map((child) => child.stop()));
     else for (const child of children.toReversed()) await child.stop();
-    for (const child of children) if (!this.#listed.includes(child)) this.forget(child);
+    const added = children.filter((child) => !this.#listed.includes(child));
+    const ids = added.flatMap((child) => this.forget(child));
+    if (ids.length > 0) await this.#actors.ended(ids);
     this.#setState('down');
     const text = notStarted(path, { reason: 'shutdown', text: '' });
     this.#settleStart({ state: 'stopped', text });

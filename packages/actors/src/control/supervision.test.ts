@@ -1,5 +1,6 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { actorChild, FakeActors, group, startedTree, treeOf } from '../fixtures/fake-actors.js';
+import type { Node } from './supervision.js';
 
 describe('SUPERVISION-1', () => {
   test('a child starts when the init of the one before has completed', async () => {
@@ -430,4 +431,14 @@ test('who starts a child that ends at once is given that child', async () => {
   actors.start('job');
   actors.exit('job', 'normal');
   expect(await started).toMatchObject([{ state: 'down', ...id }]);
+});
+
+test('allSignificant: an end looks no further than to the first child that goes on', async () => {
+  const actors = new FakeActors();
+  const policy = { restart: 'transient', significant: true } as const;
+  const children = Array.from({ length: 100 }, (_, n) => actorChild(`c${n}`, policy));
+  const tree = await startedTree(actors, { children, autoShutdown: 'allSignificant' });
+  const looks = vi.spyOn(tree.children.get('c99') as Node, 'state', 'get');
+  for (const { id } of children.slice(0, 98)) actors.exit(id, 'normal');
+  expect([looks.mock.calls.length, tree.state]).toEqual([0, 'running']);
 });

@@ -298,13 +298,17 @@ export class SupervisorNode implements Node, Parent {
   #endIfDone(): void {
     const { autoShutdown } = this.spec;
     if (this.#done === undefined) return;
-    const isLeft = (child: Node): boolean =>
-      child.plan.significant && (child.state !== 'down' || this.isRestarting(child));
-    const left =
-      autoShutdown === 'allSignificant' ? [...this.#children.values()].filter(isLeft) : [];
-    const goesOn = left.some((child) => !this.commands.concerns(child));
-    if (goesOn || autoShutdown === 'never') this.#done = undefined;
-    else if (left.length === 0) void this.#end(this.#done);
+    let isAnyLeft = false;
+    for (const child of autoShutdown === 'allSignificant' ? this.#children.values() : []) {
+      if (!child.plan.significant || (child.state === 'down' && !this.isRestarting(child)))
+        continue;
+      isAnyLeft = true;
+      if (this.commands.concerns(child)) continue;
+      this.#done = undefined;
+      return;
+    }
+    if (autoShutdown === 'never') this.#done = undefined;
+    else if (!isAnyLeft) void this.#end(this.#done);
   }
 
   #giveUp(child: Node, ending: Ending): void {

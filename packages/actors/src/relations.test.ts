@@ -84,6 +84,7 @@ const Starter = actor(import.meta.url, 'Starter', {
   },
   messages: {},
   receive: {},
+  terminate: (_self, reason) => void lines.push(`terminate ${reason}`),
 });
 
 const behaviours = [Watcher, Plain, Shared, Frail, Starter];
@@ -578,6 +579,17 @@ describe('links', () => {
     expect([awaits.alive, starts.alive]).toEqual([false, true]);
     await system.time.run(1).then(system.settle);
     expect([starts.alive, system.exits.at(-1)?.reason]).toEqual([false, 'shutdown']);
+  });
+
+  test('LIVES-5: so does a linked crash, and what the init made is terminated', async () => {
+    const other = system.spawn(1, Shared);
+    const starts = system.spawn(0, Starter, other);
+    await system.settle();
+    other.tell.crash();
+    await system.settle();
+    await exit(starts, 'normal');
+    await system.time.run(1).then(system.settle);
+    expect([told(), starts.alive]).toEqual([['terminate crashed'], false]);
   });
 
   test('a link with an actor that is down waits for its next exit, or for its end', async () => {

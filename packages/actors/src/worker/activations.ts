@@ -26,8 +26,12 @@ export type Activation =
       /** Of a generator handler. */
       readonly steps: HandlerSteps | undefined;
     }
-  /** `exit` is the exit that came meanwhile. */
-  | { readonly kind: 'init'; readonly self: ActorSelf; exit: ExitReason | undefined }
+  | {
+      readonly kind: 'init';
+      readonly self: ActorSelf;
+      /** The first that came meanwhile. */
+      exit: { readonly reason: ExitReason; readonly error: unknown } | undefined;
+    }
   | { readonly kind: 'terminate' };
 
 /** See the file's header. */

@@ -220,8 +220,8 @@ export class Lives {
       return;
     }
     if (phase !== Phase.running && phase !== Phase.starting) return;
-    if (activation?.kind === 'init' && (reason === 'normal' || reason === 'shutdown')) {
-      activation.exit = reason;
+    if (activation?.kind === 'init' && reason !== 'killed') {
+      activation.exit ??= { reason, error };
       return;
     }
     if (activation === undefined && this.words[block + INSTANCE] === 0) {

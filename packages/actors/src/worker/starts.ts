@@ -184,9 +184,9 @@ export class Starts {
       self.state = value;
       this.#instances.keep(block, self);
       announce?.();
-      const ends = activation.exit ?? (self.stopRequested ? 'normal' : undefined);
+      const ends = activation.exit?.reason ?? (self.stopRequested ? 'normal' : undefined);
       if (ends !== undefined || this.#news(index)) this.#thread.mail.reschedule(index, block);
-      if (ends !== undefined) this.#end(index, ends);
+      if (ends !== undefined) this.#end(index, ends, activation.exit?.error);
     };
     const failed = (error: unknown): void => {
       self.end();

@@ -42,6 +42,10 @@ describe('supervisor', () => {
     ['backoff is linear', { children: [], backoff: 'linear' }],
     ['backoff is from -1 to -5 ms', { children: [], backoff: { fromMs: -1, toMs: -5 } }],
     ['withinMs is 0', { children: [], withinMs: 0 }],
+    ['withinMs is of type string', { children: [], withinMs: '60000' }],
+    ['fromMs is of type string', { children: [], backoff: { fromMs: '10', toMs: 100 } }],
+    ['toMs is of type bigint', { children: [], backoff: { fromMs: 10, toMs: 100n } }],
+    ['jitter is of type string', { children: [], backoff: { fromMs: 1, toMs: 2, jitter: '0.2' } }],
     ['two children are named a', { children: [child('a', Idle), child('a', Idle)] }],
     ['strategy is oneForTwo', { children: [], strategy: 'oneForTwo' }],
     ['autoShutdown is always', { children: [], autoShutdown: 'always' }],
@@ -58,6 +62,12 @@ describe('supervisor', () => {
         message: expect.stringContaining(text),
       }),
     );
+  });
+
+  test.each([
+    ['shutdownMs', '5000'], ['shutdownMs', null], ['shutdownMs', 50n], ['startTimeoutMs', '500'],
+  ])('ACTORS_OPTION_INVALID: %s of a child is %o, and no number', (name, given) => {
+    expect(() => child('a', Idle, undefined, { [name]: given })).toThrow(`${name} is of type`);
   });
 
   test('ACTORS-V1: refuses a back-off that cannot exhaust maxRestarts within the window', () => {

@@ -54,6 +54,7 @@ export function exponential(options: {
 }): Backoff {
   requireOptions('exponential', options);
   const { fromMs, toMs, jitter = JITTER } = options;
+  for (const [name, given] of Object.entries({ fromMs, toMs, jitter })) checkNumber(name, given);
   if (!(fromMs > 0 && fromMs <= toMs && toMs <= DELAY_MAX_MS)) {
     throw invalid(
       `backoff is from ${fromMs} to ${toMs} ms; ` +
@@ -102,6 +103,7 @@ export function resolveSupervisor(options: SupervisorOptions): SupervisorSpec {
   if (!Number.isInteger(spec.maxRestarts) || spec.maxRestarts < 0 || spec.maxRestarts > 1_000_000) {
     throw invalid(`maxRestarts is ${spec.maxRestarts}; it must be an integer from 0 to 1000000`);
   }
+  checkNumber('withinMs', spec.withinMs);
   if (!(spec.withinMs > 0 && spec.withinMs <= SHUTDOWN_MAX_MS)) {
     throw invalid(
       `withinMs is ${spec.withinMs}; it must be above 0 and at most ${SHUTDOWN_MAX_MS}`,
@@ -277,9 +279,16 @@ function policyOf(
 }
 
 function checkTime(name: string, ms: number, from: 'from 0' | 'above 0'): void {
+  checkNumber(name, ms);
   const known = ms === Infinity || ms <= SHUTDOWN_MAX_MS;
   if ((from === 'from 0' ? ms >= 0 : ms > 0) && known) return;
   throw invalid(`${name} is ${ms}; it must be ${from} and at most ${SHUTDOWN_MAX_MS}, or Infinity`);
+}
+
+/** A comparison lets a text of digits through, and a sum then appends it. */
+function checkNumber(name: string, given: unknown): void {
+  if (typeof given !== 'number')
+    throw invalid(`${name} is of type ${typeof given}; it must be a number`);
 }
 
 function described(given: unknown): string {

@@ -237,6 +237,13 @@ describe('waits for a name', () => {
     await expect(wait).rejects.toEqual(codeOf('ACTORS_DEFINITION_INVALID', 'does not behave as'));
   });
 
+  test('ACTORS_DEFINITION_INVALID without a behaviour', async () => {
+    const { main, spawn } = started();
+    main.names.register('a', spawn(0, Other));
+    const wait = main.names.whenRegistered('a', undefined as never);
+    await expect(wait).rejects.toEqual(codeOf('ACTORS_DEFINITION_INVALID', 'needs the behaviour'));
+  });
+
   test('failAll settles waits and refuses more', async () => {
     const { main } = started();
     const wait = main.names.whenRegistered('a', Counter);

@@ -7,6 +7,7 @@
  */
 import type { Clock, Timers } from '@ganglion/runtime/contract';
 import { AskTable } from './ask-table.js';
+import { isBehaviour } from './behaviour.js';
 import type { AnyBehaviour } from './contract/behaviour.js';
 import type { NameRegistry, WhenRegisteredOptions } from './contract/names.js';
 import type { ActorRef } from './contract/ref.js';
@@ -101,6 +102,10 @@ export class Names implements NameRegistry {
     options?: WhenRegisteredOptions,
   ): Promise<ActorRef<B>> {
     const key = nameKey(name);
+    if (!isBehaviour(behaviour)) {
+      const text = `whenRegistered of ${name} needs the behaviour of the actor to wait for`;
+      throw new ActorsError('ACTORS_DEFINITION_INVALID', text);
+    }
     const timeoutMs = timeoutOf('whenRegistered', options, this.#home.askTimeoutMs);
     let wait: Wait | undefined;
     const waited = new Promise<unknown>((resolve, reject) => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import { CONTROL_THREAD } from '../phases.js';
-import { child, supervisor } from '../supervisor-spec.js';
+import { child, supervisor, template } from '../supervisor-spec.js';
 import { steppedSystem } from '../testing/index.js';
 import type { SteppedSystem } from '../testing/index.js';
 import { SteppedControl } from '../testing/stepped-control.js';
@@ -67,15 +67,19 @@ const Slow = actor(import.meta.url, 'Slow', {
   terminate: ({ state }) => new Promise<void>(() => void ends.push(state)),
 });
 
-test('a kill that was answered does not cut short the stop of a later incarnation', async () => {
-  const system = steppedSystem({ behaviours: [Slow] });
-  const { main, time } = system;
+function controlOf({ main }: SteppedSystem): SteppedControl {
   const { memory, clock, timers, random, askTimeoutMs } = main;
   const parts = { memory, clock, timers, random, askTimeoutMs, index: CONTROL_THREAD };
-  const control = new SteppedControl({
+  return new SteppedControl({
     main, thread: new ActorThread(parts), takeWorker: () => 0, onEvent: () => undefined,
     onPost: () => undefined, place: undefined,
   });
+}
+
+test('a kill that was answered does not cut short the stop of a later incarnation', async () => {
+  const system = steppedSystem({ behaviours: [Slow] });
+  const { time } = system;
+  const control = controlOf(system);
   const pass = async (ms: number): Promise<void> => {
     await time.run(ms);
     for (let round = 0; round < 10; round++) {
@@ -93,4 +97,27 @@ test('a kill that was answered does not cut short the stop of a later incarnatio
   expect(ends).toEqual(['b', 'b']);
   await pass(1);
   expect(ends).toEqual(['b', 'b', 'a']);
+});
+
+test('SUPERVISION-6: a system that stops does not wait for the ends on a lost worker', async () => {
+  const system = steppedSystem({ behaviours: [Slow, Frail] });
+  const control = controlOf(system);
+  const pass = async (worker: number): Promise<void> => {
+    for (let round = 0; round < 10; round++) {
+      for (const end of control.ends) end.step();
+      await system.time.run(0);
+      system.step(worker);
+    }
+  };
+  const pool = supervisor({ strategy: 'simpleOneForOne', children: template(Frail) });
+  const children = [child('a', Slow, 'first'), child('pool', pool)] as const;
+  const started = control.trees.supervise('T', supervisor({ children }));
+  await pass(0);
+  void (await started).supervisor('pool').startChild({}, { worker: 1 });
+  await pass(1);
+  control.post({ kind: 'stop' });
+  await pass(0);
+  system.step(1);
+  await pass(0);
+  expect(ends.at(-1)).toBe('first');
 });

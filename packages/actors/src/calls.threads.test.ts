@@ -15,7 +15,7 @@ const { Foreman, Tally } = {
 } as Fixtures;
 
 const LONG_MS = 30_000;
-const INSTANCES = ['ACTORS_CHILD_UNKNOWN', 5, ['2 running'], 1];
+const INSTANCES = ['done', 5, ['2 running'], 1];
 let system: ActorSystem;
 
 async function start(askTimeoutMs = LONG_MS) {

@@ -145,7 +145,10 @@ export interface SimpleTree<B extends AnyBehaviour = AnyBehaviour> extends TreeN
    * number that rises. @throws ActorsError ACTORS_START_FAILED, ACTORS_SUPERVISOR_DOWN
    */
   startChild(...args: SpawnArguments<B>): Promise<ActorRef<B>>;
-  /** Ends a child for good. @throws ActorsError ACTORS_CHILD_UNKNOWN, ACTORS_SUPERVISOR_DOWN */
+  /**
+   * Ends a child for good; the reference of an actor that has ended is no error.
+   * @throws ActorsError ACTORS_CHILD_UNKNOWN, ACTORS_SUPERVISOR_DOWN
+   */
   terminateChild(child: ActorRef<B> | string): Promise<void>;
   whichChildren(): Promise<readonly ChildInfo<B>[]>;
 }

@@ -38,10 +38,12 @@ export interface Commanded extends Parent {
   reconsider(): void;
 }
 
+type Actors = Pick<SupervisedActors, 'nodeOf' | 'isReleased' | 'ended'>;
+
 /** See the file's header. */
 export class ChildCommands {
   readonly #supervisor: Commanded;
-  readonly #actors: Pick<SupervisedActors, 'nodeOf' | 'ended'>;
+  readonly #actors: Actors;
   #last: Promise<unknown> = Promise.resolve();
   /** Names the children of a simpleOneForOne supervisor. */
   #serial = 0;
@@ -50,7 +52,7 @@ export class ChildCommands {
   /** Children that have never run, and why their start with their group has failed. */
   readonly #newcomers = new Map<Node, string | undefined>();
 
-  constructor(supervisor: Commanded, actors: Pick<SupervisedActors, 'nodeOf' | 'ended'>) {
+  constructor(supervisor: Commanded, actors: Actors) {
     this.#supervisor = supervisor;
     this.#actors = actors;
   }
@@ -83,8 +85,12 @@ export class ChildCommands {
 
   async #simple(command: SupervisorCommand): Promise<CommandResult> {
     if (command.kind === 'startInstance') return this.#startInstance(command.actor);
-    if (command.kind === 'terminateChild') return this.#terminate(command.child);
-    throw this.#wrong(command);
+    if (command.kind !== 'terminateChild') throw this.#wrong(command);
+    const { child } = command;
+    if (typeof child === 'string' || !this.#actors.isReleased(child)) return this.#terminate(child);
+    // As in OTP: no caller can know that a child does not end by itself just now.
+    await this.#actors.ended([child]);
+    return [];
   }
 
   async #ordered(command: SupervisorCommand): Promise<CommandResult> {

@@ -215,6 +215,11 @@ export class Control implements SupervisedActors {
     this.#thread.mail.notices.signal(id.low, id.high, Signal.end);
   }
 
+  isReleased(id: IdWords): boolean {
+    const type = this.#thread.words[this.#thread.blockOf(id.low) + plain.restartType];
+    return type === 0 ? !this.#thread.isAlive(id.low, id.high) : this.nodeOf(id) === undefined;
+  }
+
   ended(ids: readonly IdWords[]): Promise<void> {
     return this.#finalEnds.of(ids);
   }

@@ -1,6 +1,7 @@
 /** What a supervisor waits for when its children end, with the real threads' ends stepped. */
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import { textOf } from '../errors.js';
 import { settled } from '../fixtures/near-node.js';
 import { u32 } from '../kinds.js';
 import { child, supervisor, template } from '../supervisor-spec.js';
@@ -103,6 +104,16 @@ test.each(['added', 'temporary'])('SUPERVISION-6: a restart waits for the %s chi
     await new Promise(setImmediate);
   }
   expect([last.incarnation, system.main.names.whereis('it')]).toEqual([2, undefined]);
+});
+
+test('OTP: terminateChild of an actor that has ended is done, of a stranger refused', async () => {
+  const system = systemOf();
+  const pool = await settled(system, system.supervise('T', POOL));
+  const one = await settled(system, pool.startChild());
+  await settled(system, pool.terminateChild(one));
+  expect(await settled(system, pool.terminateChild(one))).toBe(undefined);
+  const refused = pool.terminateChild(system.spawn(0, Named)).catch(textOf);
+  expect(await settled(system, refused)).toBe('T has no such actor as a child');
 });
 
 test('SUPERVISION-6: and when a start has failed', async () => {

@@ -48,6 +48,8 @@ export interface SupervisedActors {
   kill(id: IdWords): void;
   /** Ends an actor that is down for good. */
   release(id: IdWords): void;
+  /** True for an actor that has ended for good, or is about to after `release`. */
+  isReleased(id: IdWords): boolean;
   /** Resolves when actors that were released have ended, or the system stops. */
   ended(ids: readonly IdWords[]): Promise<void>;
   /**

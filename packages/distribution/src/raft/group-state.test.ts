@@ -94,3 +94,19 @@ it('GROUP-3: who withdraws keeps the leases that it names, and no other claim', 
   expect(texts(state.apply(issued('a', 6, { kind: 'release', name: 'known', epoch: 2 }))))
     .toEqual(['a 6 done', 'c 1 held 6']);
 });
+
+it('a withdrawal does not search its list of epochs for each lease', () => {
+  const state = new GroupState();
+  const kept = Array.from({ length: 100 }, (_, at) => at + 1);
+  for (const ticket of kept) state.apply(issued('a', ticket, acquire(`lease ${ticket}`)));
+  let looks = 0;
+  const watched = new Proxy(kept, {
+    get: (list, key) => {
+      looks += 1;
+      return Reflect.get(list, key) as unknown;
+    },
+  });
+  state.apply(issued('a', 101, { kind: 'withdraw', kept: watched }));
+  expect(state.save().leases).toHaveLength(100);
+  expect(looks).toBeLessThan(500);
+});

@@ -201,9 +201,9 @@ export class GroupState {
   }
 
   #withdraw({ node, kept }: Session & { readonly kept: readonly number[] }): readonly Effect[] {
+    const epochs = new Set(kept);
     return [...this.#leases].flatMap(([name, { epoch, claims: [holder] }]) =>
-      this.#keep(name, (claim) =>
-        claim.node !== node || (claim === holder && kept.includes(epoch))));
+      this.#keep(name, (claim) => claim.node !== node || (claim === holder && epochs.has(epoch))));
   }
 
   #keep(name: string, isKept: (claim: Claim) => boolean): readonly Effect[] {

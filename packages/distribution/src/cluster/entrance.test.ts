@@ -159,3 +159,14 @@ it('REGISTRY-LOG-2: the log of a burst is kept until the registry is on disk', a
   await machines.time.run(3_000);
   expect(await storage.list('raft/snapshot')).toEqual(['raft/snapshot']);
 });
+
+it('SEEKERS-1: who has left the founding to a node that is gone says so', async () => {
+  const discovery = seeds(['a', 'b', 'c', 'd']);
+  const machines = new ClusterMachines({ bootstrap: { expect: 3 }, joinMs: 2_000, discovery });
+  const reasons = (ids: readonly string[]): Promise<readonly string[]> =>
+    machines.pass(Promise.all(ids.map((id) => machines.join(id).then(() => 'joined', String))));
+  await reasons(['a', 'b']);
+  const [b, c] = await reasons(['b', 'c', 'd']);
+  expect(b).toContain('; this node leaves the founding to a, for as long as it has its storage;');
+  expect(c).toContain('2 of the 3 nodes that are to found the cluster shop have met');
+});

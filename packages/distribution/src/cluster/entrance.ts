@@ -185,13 +185,17 @@ export class Entrance {
       return new DistributionError('DISTRIBUTION_NO_QUORUM',
         `the cluster ${cluster} had no leader for ${waitedMs} ms who could let this node join`);
     }
-    const met = this.#seekers.list.length;
+    // Who follows a node that is gone is of no use to this one.
+    const met = this.#seekers.followers;
     const isExpecting = founders !== Infinity && founders > 1 && follows === '';
     const what = isExpecting
       ? `${met} of the ${founders} nodes that are to found the cluster ${cluster} have met`
       : `no member of the cluster ${cluster} has answered`;
+    const bond = follows === ''
+      ? ''
+      : `; this node leaves the founding to ${follows}, for as long as it has its storage`;
     return new DistributionError('DISTRIBUTION_CLUSTER_UNREACHABLE',
-      `${what} within ${waitedMs} ms; asked: ${seedList.account}${this.#failure}` +
+      `${what} within ${waitedMs} ms${bond}; asked: ${seedList.account}${this.#failure}` +
         publicHint(this.#parts.publicAddress));
   }
 }

@@ -134,6 +134,22 @@ describe('CLUSTER-C3: a node that starts again', () => {
     });
   });
 
+  it.each(['raft/', 'cluster/registry'])('with only %s left joins no cluster', async (kept) => {
+    const machines = new ClusterMachines();
+    const options = { bootstrap: true, storage: memoryStorage() };
+    await machines.pass((await machines.pass(machines.join('a', options))).stop());
+    await machines.crash('a');
+    for (const file of await options.storage.list(''))
+      if (!file.startsWith(kept)) await options.storage.remove(file);
+    await machines.pass(machines.join('b', { bootstrap: true }));
+    await expect(machines.pass(machines.join('a', options).then(({ id }) => id)))
+      .rejects.toMatchObject({
+        code: 'DISTRIBUTION_NODE_CORRUPT',
+        message: 'the storage memory is that of a member and does not say of which cluster: ' +
+          'restore its cluster/node.json, or join with an empty one',
+      });
+  });
+
   it('is the same member under another number', async () => {
     const { machines, nodes: [a] } = await started(['a', 'b', 'c']);
     await machines.crash('b');

@@ -17,7 +17,7 @@ import { NodeDisk } from './node-disk.js';
 import type { ClusterOptions, ResolvedClusterOptions } from './options.js';
 import { foundersOf, resolveClusterOptions } from './options.js';
 import { boundByQuorum } from './quorum-bound.js';
-import { requireRaftLog } from './registry-log.js';
+import { requireNoLog, requireRaftLog } from './registry-log.js';
 import type { ClusterEvent, ClusterMember } from './roll.js';
 import { SeedList } from './seed-list.js';
 
@@ -131,7 +131,8 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   let node: ClusterNode | undefined;
   // The folder is another's only after the last write.
   ends.add(() => Promise.allSettled([node?.saved()]).then(() => disk.close()));
-  if (hasRaft) await requireRaftLog(storage);
+  if (disk.record.clusterId === '') await requireNoLog(storage);
+  else if (hasRaft) await requireRaftLog(storage);
   const { transport, cluster, bootstrap } = options;
   const clusterId = (): string | undefined => disk.record.clusterId || undefined;
   const port = await openPort({

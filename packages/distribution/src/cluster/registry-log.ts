@@ -61,6 +61,18 @@ export async function requireRaftLog(storage: Storage): Promise<void> {
     'join with an empty one');
 }
 
+/**
+ * A node without a cluster has neither copy nor log. It would take them for those of the cluster
+ * that it comes to. @throws DistributionError DISTRIBUTION_NODE_CORRUPT
+ */
+export async function requireNoLog(storage: Storage): Promise<void> {
+  const [copies, logs] = await Promise.all([storage.list(FILE), storage.list(RAFT_LOGS)]);
+  if (copies.length + logs.length === 0) return;
+  throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
+    `the storage ${storage.place} is that of a member and does not say of which cluster: ` +
+    'restore its cluster/node.json, or join with an empty one');
+}
+
 /** See the file's header. */
 export class RegistryLog {
   readonly registry: Registry = new Registry();

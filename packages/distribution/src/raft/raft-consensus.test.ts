@@ -1,6 +1,6 @@
 import { memoryStorage, memoryTransport, seededRandom } from '@ganglion/runtime';
 import { SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { encode } from '../binary.js';
 import type { Consensus } from '../contract.js';
 import { FailingStorage } from '../fixtures/failing-storage.js';
@@ -9,6 +9,7 @@ import { pack } from '../packed.js';
 import { commandForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
 import { decodeMessage, encodeMessage } from './group-message.js';
+import { Reads } from './reads.js';
 
 const THREE = ['a', 'b', 'c'] as const;
 const TICK_MS = 50;
@@ -535,4 +536,13 @@ describe('CLUSTER-C6: leases', () => {
     expect(ofOne).toBeGreaterThan(12);
     expect(Math.abs(ofMany - ofOne)).toBeLessThanOrEqual(1); // one may be under way
   });
+});
+
+it('the answer to one read does not go through all that wait', async () => {
+  const { member, pass } = await founded(THREE);
+  await pass(member('a').propose(bytes('first')));
+  const settle = vi.spyOn(Reads.prototype, 'settle');
+  await pass(Promise.all(Array.from({ length: 200 }, () => member('a').read())));
+  expect(settle.mock.calls.length).toBeLessThan(10);
+  settle.mockRestore();
 });

@@ -104,10 +104,7 @@ export class RaftConsensus implements Consensus {
       send: (message) => this.#links.send(message.to, message),
       apply: (entries) => this.#applyAll(entries),
       restore: (snapshot) => this.#restore(snapshot),
-      confirmed: ({ read, index }) => {
-        this.#reads.confirm(read, index);
-        this.#reads.settle(this.#applied);
-      },
+      confirmed: ({ read, index }) => this.#reads.confirm(read, index, this.#applied),
       save: () => this.#save(),
       failed: (cause) => this.#end(new DistributionError(
         'DISTRIBUTION_STOPPED', `the log of ${id} cannot be written: ${textOf(cause)}`, { cause })),

@@ -9,6 +9,6 @@ it('a read is repeated ever more seldom, at once for another leader, until it is
   const read = reads.add(() => undefined, () => undefined);
   expect(repeats('a', 28)).toEqual([1, 2, 4, 8, 16, 24]);
   expect(repeats('b', 6)).toEqual([1, 2, 3, 5]);
-  reads.confirm(read, 1);
+  reads.confirm(read, 1, 0);
   expect(repeats('c', 10)).toEqual([]);
 });

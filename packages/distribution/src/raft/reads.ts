@@ -56,10 +56,14 @@ export class Reads {
     return this.#last;
   }
 
-  /** The leader has said what a read needs. */
-  confirm(read: number, index: number): void {
+  /** The leader has said what a read needs; it is resolved if that is applied. */
+  confirm(read: number, index: number, applied: number): void {
     const known = this.#reads.get(read);
-    if (known !== undefined) known.index ??= index;
+    if (known === undefined) return;
+    known.index ??= index;
+    if (known.index > applied) return;
+    this.#reads.delete(read);
+    known.resolve();
   }
 
   /** Resolves those for which enough is applied. */

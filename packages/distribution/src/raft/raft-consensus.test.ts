@@ -546,3 +546,22 @@ it('the answer to one read does not go through all that wait', async () => {
   expect(settle.mock.calls.length).toBeLessThan(10);
   settle.mockRestore();
 });
+
+it.each([
+  ['before', 0],
+  ['after', 1_000],
+])('a new disk without earlierBoots is refused a call %s it has the log', async (_, waitMs) => {
+  const { member, members, pass, time } = await founded(THREE);
+  await pass(member('c').propose(bytes('old')));
+  await pass(member('a').changeMembers({ remove: 'c' }));
+  await pass(members.stop('c'));
+  const c = await members.start('c', { founders: [], storage: memoryStorage() });
+  const added = member('a').changeMembers({ add: 'c' });
+  await time.run(waitMs);
+  await expect(pass(c.propose(bytes('new')))).rejects.toMatchObject({
+    code: 'DISTRIBUTION_OPTION_INVALID',
+    message: 'the group takes this start of c for one that had another disk: earlierBoots must ' +
+      'count the starts and sessions of that one',
+  });
+  await pass(added);
+});

@@ -322,8 +322,9 @@ export class RaftConsensus implements Consensus {
       const isExpiry = command.kind === 'expire';
       this.#isAwaited ||= command.node !== this.#options.id;
       const effects = isExpiry ? this.#state.expire(command) : this.#state.apply(command);
-      const isNew = command.kind === 'commands' && effects.some(({ kind }) => kind === 'done');
-      if (isNew) this.#history.appendAll(command.data);
+      const isNew = effects.some(({ kind }) => kind === 'done');
+      if (isNew && command.kind === 'commands') this.#history.appendAll(command.data);
+      if (!isExpiry) this.#submissions.compare(command, entry.data, isNew);
       for (const effect of effects) this.#take(effect);
     }
   }

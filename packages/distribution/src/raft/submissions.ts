@@ -161,6 +161,22 @@ export class Submissions {
     if (this.#ticks >= PATIENCE_TICKS) this.#leader = undefined;
   }
 
+  /**
+   * Rejects a call whose ticket an earlier disk of this id has used: it would be answered with what
+   * became of the other's command, or never.
+   * @param bytes of a command of the log
+   * @param isNew whether that has taken effect just now
+   */
+  compare({ node, boot, ticket }: GroupCommand, bytes: Uint8Array, isNew: boolean): void {
+    if (node !== this.#session?.node || boot !== this.#session.boot) return;
+    const submission = this.#submissions.get(ticket);
+    if (submission === undefined || submission.isDone) return;
+    if (isNew && Buffer.compare(submission.command, bytes) === 0) return;
+    this.settle(ticket, new DistributionError('DISTRIBUTION_OPTION_INVALID',
+      `the group takes this start of ${node} for one that had another disk: earlierBoots must ` +
+      'count the starts and sessions of that one'));
+  }
+
   /** It has taken effect. Returns when it was asked for, if it is one of these. */
   done(ticket: number): number | undefined {
     const submission = this.#submissions.get(ticket);

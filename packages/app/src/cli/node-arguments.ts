@@ -133,7 +133,8 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
       listen,
       ...partsOf(text, listen),
       ...(publicAddress !== undefined && { publicAddress }),
-      seeds: (text('join') ?? '').split(',').filter((address) => address !== ''),
+      seeds: (text('join') ?? '').split(',').map((address) => address.trim())
+        .filter((address) => address !== ''),
       bootstrap: expect === undefined ? isFounder : { expect },
       ...(secretFile !== undefined && { secretFile: resolve(secretFile) }),
       folder: text('folder') ?? `nodes/${id}`,

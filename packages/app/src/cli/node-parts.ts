@@ -48,7 +48,7 @@ export function partsOf(text: Text, listen: string): Partial<NodeOptions> {
     if (other !== undefined) throw usage(`--${one} and --${other} were both given`);
   }
   const [files, name, path] = [text('tls'), text('dns'), text('seed-file')];
-  const endpoints = text('etcd')?.split(',');
+  const endpoints = text('etcd')?.split(',').map((endpoint) => endpoint.trim());
   // The parts refuse other names.
   const network = text('network') as SwimPartOptions['network'];
   const backends = text('gpus')?.split(',') as GpusOptions['backends'] | undefined;

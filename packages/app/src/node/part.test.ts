@@ -96,3 +96,9 @@ it('the command line chooses parts', () => {
   expect(() => parse('--dns=shop:7', '--seed-file=s')).toThrow('were both given');
   expect(() => parse('--tls=c,k')).toThrow('takes three files');
 });
+
+it('spaces beside the commas of a list are no part of an address', () => {
+  expect(parse('--join=tcp://b:1, tcp://c:1, ', '--etcd=x, y')).toMatchObject({
+    seeds: ['tcp://b:1', 'tcp://c:1'], consensus: etcd({ endpoints: ['x', 'y'] }),
+  });
+});

@@ -316,3 +316,11 @@ describe.skipIf(isAbsent)('etcd()', () => {
     expect(lease.isHeld()).toBe(false);
   });
 });
+
+it.skipIf(isAbsent)('a name that is too long for a lease costs no other call', async () => {
+  const a = await node('a', { prefix: newPrefix() });
+  const calls = [a.propose(bytes('x')), a.lease('x'.repeat(2 ** 21)), a.propose(bytes('y'))];
+  expect(await Promise.allSettled(calls)).toMatchObject([
+    { value: 1 }, { reason: { code: 'DISTRIBUTION_OPTION_INVALID' } }, { value: 2 },
+  ]);
+});

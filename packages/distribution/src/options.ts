@@ -44,6 +44,14 @@ export function requireText(name: string, value: string, lengthMax: number): voi
 }
 
 /**
+ * The name of a lease is written with each claim, and kept while it is held.
+ * @throws DistributionError DISTRIBUTION_OPTION_INVALID
+ */
+export function requireLeaseName(name: string): void {
+  requireText('name', name, 1_024);
+}
+
+/**
  * Before anything of a command is taken.
  * @throws DistributionError DISTRIBUTION_OPTION_INVALID, DISTRIBUTION_COMMAND_TOO_LARGE
  */
@@ -54,8 +62,17 @@ export function requireCommand(command: Uint8Array, bytesMax: number = Infinity)
   throw new DistributionError('DISTRIBUTION_COMMAND_TOO_LARGE', message);
 }
 
-/** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it names an id. */
+/** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it is a list of ids. */
+export function requireFounders(founders: readonly string[]): void {
+  if (!Array.isArray(founders))
+    throw invalid(`founders is ${String(founders)}, must be a list of ids`);
+  for (const id of founders) requireText('a founder', id, 128);
+}
+
+/** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it names one id. */
 export function requireChange(change: MemberChange): void {
+  if ('add' in change && 'remove' in change)
+    throw invalid('a change has both add and remove, must have one of them');
   if ('add' in change) requireText('add', change.add, 128);
   else requireText('remove', change.remove, 128);
 }

@@ -8,7 +8,7 @@ import type {
   Committed, Consensus, ConsensusStatus, Lease, MemberChange,
 } from '../contract.js';
 import { DistributionError } from '../errors.js';
-import { requireChange, requireCommand } from '../options.js';
+import { requireChange, requireCommand, requireLeaseName } from '../options.js';
 import { Calls, NOT_MADE } from './calls.js';
 import type { Request } from './calls.js';
 import { Feed } from './feed.js';
@@ -117,6 +117,7 @@ class EtcdConsensus implements Consensus {
   }
 
   async lease(name: string): Promise<Lease> {
+    requireLeaseName(name);
     this.#requireRoom();
     return this.#leases.acquire(name);
   }

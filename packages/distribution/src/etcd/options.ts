@@ -1,7 +1,9 @@
 import { withoutLogin } from '@ganglion/runtime';
 import type { Clock, Timers } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
-import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
+import {
+  refuseUnknownKeys, requireFounders, requireInteger, requireText, withDefaults,
+} from '../options.js';
 
 /** PEM texts, as Node's TLS takes them. */
 export interface EtcdTls {
@@ -116,6 +118,7 @@ export function resolveEtcdOptions(options: EtcdOptions): ResolvedEtcdOptions {
   const resolved = withDefaults(etcdDefaults, options);
   const { endpoints, leaseMs, retryMs, commandBytesMax } = resolved;
   requireText('id', resolved.id, 128);
+  requireFounders(resolved.founders);
   requireInteger('endpoints.length', endpoints.length, { min: 1, max: 64 });
   for (const endpoint of endpoints) requireEndpoint(endpoint);
   requireText('prefix', resolved.prefix, 1_024);

@@ -408,6 +408,14 @@ describe('CLUSTER-C7: raft()', () => {
       await expect(member('a').changeMembers({ add } as never)).rejects.toMatchObject(invalid);
     expect(await pass(member('a').propose(bytes('y')))).toBe(1);
   });
+
+  it('refuses a change that adds and removes, and founders that are no ids', async () => {
+    const { member, members, pass } = await founded(['a']);
+    await expect(pass(member('a').changeMembers({ add: 'b', remove: 'a' })))
+      .rejects.toThrow('a change has both add and remove, must have one of them');
+    await expect(members.start('b', { founders: ['b', ''] }).then(() => 'started'))
+      .rejects.toThrow('a founder has 0 characters, must have 1 to 128');
+  });
 });
 
 describe('CLUSTER-C6: leases', () => {

@@ -1,6 +1,8 @@
 import type { Clock, Random, Storage, Timers, Transport } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
-import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
+import {
+  refuseUnknownKeys, requireFounders, requireInteger, requireText, withDefaults,
+} from '../options.js';
 import type { RaftWitness } from './contract.js';
 import { raftNodeDefaults } from './options.js';
 
@@ -157,10 +159,7 @@ export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   const resolved = withDefaults(raftDefaults, options);
   const { tickMs, commandBytesMax } = resolved;
   requireText('id', resolved.id, 128);
-  if (!Array.isArray(resolved.founders)) {
-    const message = `founders is ${String(resolved.founders)}, must be a list of ids`;
-    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
-  }
+  requireFounders(resolved.founders);
   requireInteger('tickMs', tickMs, { min: 1, max: 60_000 });
   // A lease lasts longer than it takes to find another leader.
   requireInteger('leaseMs', resolved.leaseMs, { min: 40 * tickMs, max: 2 ** 31 });

@@ -4,7 +4,7 @@
  */
 import { ByteWriter, decode, encode } from '../binary.js';
 import { DistributionError } from '../errors.js';
-import { requireCommand, requireText } from '../options.js';
+import { requireCommand, requireLeaseName } from '../options.js';
 import { commandForm } from './forms.js';
 import type { GroupCommand, Session } from './group-state.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
@@ -46,9 +46,6 @@ const NOBODY: Session = { node: '', boot: 0 };
 
 /** Until everything is passed to the same leader again: a connection may have broken. */
 const PATIENCE_TICKS = 40;
-
-/** Of a lease: its name is in an entry, and in each snapshot while it is held. */
-const NAME_LENGTH_MAX = 1_024;
 
 /** See the file's header. */
 export class Submissions {
@@ -135,7 +132,7 @@ export class Submissions {
    */
   add(content: Content, caller: Caller): void {
     if (content.kind === 'acquire') {
-      requireText('name', content.name, NAME_LENGTH_MAX);
+      requireLeaseName(content.name);
       this.#requireRoom();
     }
     this.#closeBatch();

@@ -152,6 +152,7 @@ export interface Consensus {
   committed(from: number): AsyncIterable<Committed>;
   /**
    * Resolves when the lease is held, in the order of the calls.
+   * @param name 1 to 1,024 characters
    * @throws DistributionError DISTRIBUTION_LEASE_QUEUE_FULL if too many wait for this name.
    */
   lease(name: string): Promise<Lease>;

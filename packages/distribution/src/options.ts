@@ -71,6 +71,8 @@ export function requireFounders(founders: readonly string[]): void {
 
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it names one id. */
 export function requireChange(change: MemberChange): void {
+  if (typeof change !== 'object' || change === null)
+    throw invalid(`a change is ${String(change)}, must be an object with add or remove`);
   if ('add' in change && 'remove' in change)
     throw invalid('a change has both add and remove, must have one of them');
   if ('add' in change) requireText('add', change.add, 128);

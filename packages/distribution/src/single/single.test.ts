@@ -200,3 +200,14 @@ it('refuses a command that is no Uint8Array, and commits nothing for it', async 
   expect(await consensus.propose(Uint8Array.of(1))).toBe(1);
   await consensus.stop();
 });
+
+it('refuses the names of leases and the changes that a group refuses', async () => {
+  const consensus = single({ id: 'a' });
+  const calls = [
+    consensus.lease(''), consensus.lease('x'.repeat(1_025)),
+    consensus.changeMembers(undefined as never), consensus.changeMembers('b' as never),
+  ];
+  expect(await Promise.allSettled(calls))
+    .toMatchObject(calls.map(() => ({ reason: { code: 'DISTRIBUTION_OPTION_INVALID' } })));
+  await consensus.stop();
+});

@@ -9,7 +9,7 @@ import type {
 } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { History } from '../history.js';
-import { requireCommand } from '../options.js';
+import { requireChange, requireCommand, requireLeaseName } from '../options.js';
 import { Leases } from './leases.js';
 import { resolveSingleOptions } from './options.js';
 import type { ResolvedSingleOptions, SingleOptions } from './options.js';
@@ -44,6 +44,7 @@ class Single implements Consensus {
 
   async lease(name: string): Promise<Lease> {
     this.#requireRunning();
+    requireLeaseName(name);
     return this.#leases.acquire(name);
   }
 
@@ -53,6 +54,7 @@ class Single implements Consensus {
 
   async changeMembers(change: MemberChange): Promise<void> {
     this.#requireRunning();
+    requireChange(change);
     const what = 'add' in change ? `add ${change.add}` : `remove ${change.remove}`;
     const message = `cannot ${what}: single() has one member, ${this.#options.id}, for good`;
     throw new DistributionError('DISTRIBUTION_JOIN_REFUSED', message);

@@ -62,7 +62,7 @@ const OPTIONS = {
 function linesOf(file: string): readonly string[] {
   let given: unknown;
   try {
-    given = JSON.parse(readFileSync(file, 'utf8'));
+    given = JSON.parse(new TextDecoder().decode(readFileSync(file))); // drops a byte order mark
   } catch (error) {
     // The parser quotes the text, which may be a secret.
     const why = error instanceof SyntaxError ? 'it is not JSON' : textOf(error);
@@ -78,7 +78,7 @@ function linesOf(file: string): readonly string[] {
     if (parts.some((part) => typeof part === 'object')) {
       throw usage(`--config ${file}: ${name} must be a text, a number or a list of them`);
     }
-    return [`--${name}=${parts.join(',')}`];
+    return parts.length === 0 ? [] : [`--${name}=${parts.join(',')}`];
   });
 }
 

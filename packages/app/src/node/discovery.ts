@@ -3,7 +3,7 @@ import { dns as byName, seedFile as inFile, seeds as inList } from '@ganglion/di
 
 import { nodePart } from './part.js';
 import type { PartFactory } from './part.js';
-import { requireKnown } from './refusals.js';
+import { invalid, requireKnown } from './refusals.js';
 import { schemeOf } from './transport.js';
 
 /** A fixed list of addresses. */
@@ -14,7 +14,10 @@ export const seeds: PartFactory<'discovery', readonly string[]> =
 export const dns: PartFactory<'discovery', { readonly host: string; readonly port: number }> =
   nodePart('discovery', import.meta.url, 'dns', (options, { listen }) => {
     requireKnown('dns', options, ['host', 'port']);
-    return byName(options.host, options.port, { protocol: schemeOf(listen) });
+    const protocol = schemeOf(listen);
+    if (protocol === 'unix')
+      throw invalid(`dns gives hosts and ports, and this node listens at ${listen}`);
+    return byName(options.host, options.port, { protocol });
   });
 
 /** One address a line. The file may change at any time. */

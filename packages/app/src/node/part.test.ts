@@ -102,3 +102,9 @@ it('spaces beside the commas of a list are no part of an address', () => {
     seeds: ['tcp://b:1', 'tcp://c:1'], consensus: etcd({ endpoints: ['x', 'y'] }),
   });
 });
+
+it('a node that listens at a path cannot look for others by DNS', async () => {
+  const context = { ...CONTEXT, listen: 'unix:/run/a' };
+  await expect(makePart(dns({ host: 'shop', port: 7 }), context))
+    .rejects.toThrow('dns gives hosts and ports, and this node listens at unix:/run/a');
+});

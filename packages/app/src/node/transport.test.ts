@@ -120,3 +120,10 @@ it.each([[null], [{}], [[['a']]], [[null]]])('a configured %j is refused', (valu
   expect(() => parseNodeArguments(['node', '--config', file]))
     .toThrow('join must be a text, a number or a list of them');
 });
+
+it('a configuration may begin with a byte order mark, and an empty list is none', () => {
+  const file = join(folder, 'node.json');
+  writeFileSync(file, `\uFEFF${JSON.stringify({ id: 'a', join: [], found: true })}`);
+  expect(parseNodeArguments(['node', '--config', file]).options)
+    .toMatchObject({ id: 'a', seeds: [], bootstrap: true });
+});

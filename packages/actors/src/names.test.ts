@@ -241,7 +241,9 @@ describe('waits for a name', () => {
     const { main, spawn } = started();
     main.names.register('a', spawn(0, Other));
     const wait = main.names.whenRegistered('a', undefined as never);
-    await expect(wait).rejects.toEqual(codeOf('ACTORS_DEFINITION_INVALID', 'needs the behaviour'));
+    const refusal = codeOf('ACTORS_DEFINITION_INVALID', 'needs the behaviour');
+    await expect(wait).rejects.toEqual(refusal);
+    expect(() => main.names.whereis('a', null as never)).toThrow(refusal);
   });
 
   test('failAll settles waits and refuses more', async () => {

@@ -91,7 +91,10 @@ export class Names implements NameRegistry {
   whereis(name: string): ActorRef | undefined;
   whereis(name: string, behaviour?: AnyBehaviour): ActorRef | undefined {
     const key = nameKey(name);
-    if (behaviour !== undefined) return this.#find(key, behaviour);
+    if (behaviour !== undefined) {
+      requireBehaviour('whereis', name, behaviour);
+      return this.#find(key, behaviour);
+    }
     const found = this.#table.find(key);
     return found && this.#home.makeRef(found.low, found.high);
   }
@@ -102,10 +105,7 @@ export class Names implements NameRegistry {
     options?: WhenRegisteredOptions,
   ): Promise<ActorRef<B>> {
     const key = nameKey(name);
-    if (!isBehaviour(behaviour)) {
-      const text = `whenRegistered of ${name} needs the behaviour of the actor to wait for`;
-      throw new ActorsError('ACTORS_DEFINITION_INVALID', text);
-    }
+    requireBehaviour('whenRegistered', name, behaviour);
     const timeoutMs = timeoutOf('whenRegistered', options, this.#home.askTimeoutMs);
     let wait: Wait | undefined;
     const waited = new Promise<unknown>((resolve, reject) => {
@@ -183,4 +183,10 @@ export class Names implements NameRegistry {
       });
     }
   }
+}
+
+function requireBehaviour(call: string, name: string, given: unknown): void {
+  if (isBehaviour(given)) return;
+  const text = `${call} of ${name} needs the behaviour of the actor that it looks for`;
+  throw new ActorsError('ACTORS_DEFINITION_INVALID', text);
 }

@@ -41,6 +41,7 @@ describe('supervisor', () => {
     ['maxRestarts is -1', { children: [], maxRestarts: -1 }],
     ['backoff is linear', { children: [], backoff: 'linear' }],
     ['backoff is from -1 to -5 ms', { children: [], backoff: { fromMs: -1, toMs: -5 } }],
+    ['backoff has no option jiter', { children: [], backoff: { fromMs: 1, toMs: 2, jiter: 0 } }],
     ['withinMs is 0', { children: [], withinMs: 0 }],
     ['withinMs is of type string', { children: [], withinMs: '60000' }],
     ['fromMs is of type string', { children: [], backoff: { fromMs: '10', toMs: 100 } }],

@@ -53,7 +53,9 @@ export function exponential(options: {
   readonly jitter?: number;
 }): Backoff {
   requireOptions('exponential', options);
-  const { fromMs, toMs, jitter = JITTER } = options;
+  const { fromMs, toMs, jitter = JITTER, ...rest } = options;
+  const [unknown] = Object.keys(rest);
+  if (unknown !== undefined) throw invalid(`backoff has no option ${unknown}`);
   for (const [name, given] of Object.entries({ fromMs, toMs, jitter })) checkNumber(name, given);
   if (!(fromMs > 0 && fromMs <= toMs && toMs <= DELAY_MAX_MS)) {
     throw invalid(

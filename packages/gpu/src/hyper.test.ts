@@ -73,3 +73,10 @@ test.each([
 ])('%# is refused in one sentence', (run, message) => {
   expect(run).toThrow(expect.objectContaining({ code: 'GPU_OPTION_INVALID', message }));
 });
+
+test('a rate in the place of the options is refused, not replaced by the default', () => {
+  expect(() => resolveAdamwOptions(3e-4 as never))
+    .toThrow('adamw: options is 0.0003, needed is an object');
+  expect(() => resolveSgdOptions(undefined as never))
+    .toThrow(expect.objectContaining({ code: 'GPU_ARGUMENT_INVALID' }));
+});

@@ -1,3 +1,4 @@
+import { checkArgument } from './argument-check.js';
 import { GpuError } from './errors.js';
 
 /**
@@ -107,6 +108,7 @@ function resolve<T extends object>(
   defaults: Readonly<Required<T>>,
   ranges: Readonly<Record<keyof T, Range>>,
 ): Required<T> {
+  checkArgument(`${what}: options`, options, 'an object');
   for (const key of Object.keys(options)) {
     if (key in defaults) continue;
     const known = Object.keys(defaults).join(', ');

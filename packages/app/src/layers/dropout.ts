@@ -10,7 +10,7 @@ import { AppError } from '../errors.js';
  * @throws AppError APP_OPTION_INVALID unless 0 ≤ rate < 1
  */
 export function dropout(rate: number): Layer {
-  if (!(rate >= 0 && rate < 1)) {
+  if (!(typeof rate === 'number' && rate >= 0 && rate < 1)) {
     const message = `rate of dropout is ${rate}, it must be a number from 0, below 1`;
     throw new AppError('APP_OPTION_INVALID', message);
   }

@@ -1,6 +1,6 @@
 import { sequential } from '../definition/layers.js';
 import type { Layer, Model } from '../definition/layers.js';
-import { refuseUnknownKeys, requireInteger } from '../options.js';
+import { refuseUnknownKeys, requireFlag, requireInteger } from '../options.js';
 import { gelu } from './activations.js';
 import { causalAttention } from './attention.js';
 import { checkpoint } from './checkpoint.js';
@@ -43,6 +43,7 @@ export function gpt(options: GptOptions): Model {
   ]);
   const { vocabulary, context, layers, heads, size, dropout: rate = 0 } = options;
   requireInteger('layers of gpt', layers, { min: 1, max: 64 });
+  requireFlag('checkpoint of gpt', options.checkpoint ?? false);
   const tokens = embedding({ count: vocabulary, size, tokens: context });
   const weight = { kind: 'normal', deviation: DEVIATION } as const;
   const output = { kind: 'normal', deviation: DEVIATION / Math.sqrt(2 * layers) } as const;

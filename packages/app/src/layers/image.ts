@@ -9,7 +9,7 @@ import type { SegmentBuilder, Tensor, WindowOptions } from '@ganglion/gpu';
 
 import type { Initialiser, Layer, ParameterDefinition } from '../definition/layers.js';
 import { AppError } from '../errors.js';
-import { refuseUnknownKeys, requireInteger } from '../options.js';
+import { refuseUnknownKeys, requireFlag, requireInteger } from '../options.js';
 import { FEATURES_MAX } from './linear.js';
 
 /** Layers of images, samples of (rows, columns, channels). */
@@ -62,6 +62,7 @@ export function conv2d(
   const stride = pairOf('stride of conv2d', options.stride ?? 1, 1);
   const padding = pairOf('padding of conv2d', options.padding ?? 0, 0);
   const { bias = true } = options;
+  requireFlag('bias of conv2d', bias);
   const depth = size[0] * size[1] * channels;
   const initialiser: Initialiser = { kind: 'uniform', bound: 1 / Math.sqrt(depth) };
   const parameters: readonly ParameterDefinition[] = [

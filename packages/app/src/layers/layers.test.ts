@@ -252,3 +252,23 @@ describe('layers', () => {
     expect(build).toThrow(message);
   });
 });
+
+describe('options of a caller without types', () => {
+  const sizes = { vocabulary: 4, context: 2, layers: 1, heads: 1, size: 2 };
+  const word = 'false' as never;
+
+  it.each<[() => unknown, string]>([
+    [() => linear(2, 3, false as never), 'options of linear are false, they must be an object'],
+    [() => layerNorm(8, 1e-3 as never), 'options of layerNorm are 0.001'],
+    [() => crossEntropy(-100 as never), 'options of crossEntropy are -100'],
+    [() => conv2d(1, 2, undefined as never), 'options of conv2d are undefined'],
+    [() => linear(2, 3, { bias: word }), 'bias of linear is "false", it must be true or false'],
+    [() => conv2d(1, 2, { size: 1, bias: word }), 'bias of conv2d is "false"'],
+    [() => layerNorm(8, { bias: word }), 'bias of layerNorm is "false"'],
+    [() => gpt({ ...sizes, checkpoint: 1 as never }), 'checkpoint of gpt is 1'],
+    [() => dropout(null as never), 'rate of dropout is null'],
+    [() => unembedding(undefined as never), 'argument 0 of unembedding is no layer'],
+  ])('are refused, not replaced by the defaults: %#', (make, message) => {
+    expect(make).toThrow(message);
+  });
+});

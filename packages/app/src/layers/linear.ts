@@ -1,8 +1,9 @@
 import type { SegmentBuilder, Tensor } from '@ganglion/gpu';
 
+import { requireLayers } from '../definition/layers.js';
 import type { Initialiser, Layer, ParameterDefinition } from '../definition/layers.js';
 import { AppError } from '../errors.js';
-import { refuseUnknownKeys, requireInteger } from '../options.js';
+import { refuseUnknownKeys, requireFlag, requireInteger } from '../options.js';
 
 /** Inputs or outputs that one linear layer may have. */
 export const FEATURES_MAX: number = 2 ** 20;
@@ -26,6 +27,7 @@ export function linear(inputs: number, outputs: number, options: LinearOptions =
   requireInteger('outputs of linear', outputs, { min: 1, max: FEATURES_MAX });
   const usual = { kind: 'uniform', bound: 1 / Math.sqrt(inputs) } as const;
   const { bias = true, weight = usual } = options;
+  requireFlag('bias of linear', bias);
   const parameters: readonly ParameterDefinition[] = [
     { name: 'weight', shape: [inputs, outputs], initialiser: weight },
     ...(bias ? [{ name: 'bias', shape: [outputs], initialiser: usual }] : []),
@@ -48,6 +50,7 @@ export function linear(inputs: number, outputs: number, options: LinearOptions =
  * the table, with weights of no layer's own.
  */
 export function unembedding(table: Layer): Layer {
+  requireLayers('unembedding', [table]);
   const weight = table.parameters.find(({ name }) => name === 'table');
   const [count = 0, size = 0] = weight?.shape ?? [];
   if (weight === undefined) {

@@ -3,7 +3,7 @@ import type { SegmentBuilder, Tensor } from '@ganglion/gpu';
 
 import type { Layer, ParameterDefinition } from '../definition/layers.js';
 import { AppError } from '../errors.js';
-import { refuseUnknownKeys, requireInteger } from '../options.js';
+import { refuseUnknownKeys, requireFlag, requireInteger } from '../options.js';
 import { FEATURES_MAX, requireLast } from './linear.js';
 
 /** How a norm differs from the usual one. */
@@ -25,6 +25,7 @@ const MOVED = expression((x, scale, bias) => element.add(element.multiply(x, sca
 export function layerNorm(size: number, options: NormOptions = {}): Layer {
   refuseUnknownKeys('layerNorm', options, ['bias', 'epsilon']);
   const { bias = true, epsilon = 1e-5 } = options;
+  requireFlag('bias of layerNorm', bias);
   return norm('layerNorm', size, { centered: true, bias, epsilon });
 }
 

@@ -235,3 +235,13 @@ describe('an empty batch whose sum meets a parameter', () => {
       .toThrow(`gradients: edges (${edges.join(', ')}) are not two or more whole numbers`);
   });
 });
+
+test('a computed weight and its parameter both have their sum over several shards', () => {
+  const tape = createTape();
+  const [x, w] = [tape.input([2, 1]), tape.parameter([1, 1])];
+  const weight = one(tape, MULTIPLY, [w, w]);
+  const request = { losses: tape.matmul(x, weight), edges: [0, 1, 2], sum: true };
+  const found = tape.gradients({ ...request, of: [w, weight] }).map((each) => tape.output(each));
+  const numbers = runOracle(tape.program(), new Map([[x.id, [1, 2]], [w.id, [5]]]));
+  expect(found.map(({ id }) => numbers.get(id)?.[0])).toEqual([30, 3]);
+});

@@ -308,7 +308,10 @@ function factorsOnly(
   });
   const readers = new Map<ValueId, number>();
   for (const id of reads) readers.set(id, (readers.get(id) ?? 0) + 1);
-  return new Set(factors.filter((id) => parameters.has(id) && readers.get(id) === 1));
+  // What is computed passes its gradient on, for each shard apart.
+  const computed = new Set(all.flatMap((op) => operandsOf(op).writes));
+  return new Set(factors.filter((id) =>
+    parameters.has(id) && readers.get(id) === 1 && !computed.has(id)));
 }
 
 /** The sum of a gradient (S, …shape) over the shards of `node`. */

@@ -36,6 +36,17 @@ export function checkOperands(what: string, tape: unknown, tensors: object = {})
   }
 }
 
+/**
+ * For what a caller's function has returned, of which only what it did before its first await
+ * would count.
+ * @throws GpuError GPU_PROGRAM_INVALID
+ */
+export function withoutPromise<Result>(what: string, result: Result): Result {
+  if (!(result instanceof Promise)) return result;
+  result.catch(() => undefined); // it goes on, and nobody else has it
+  throw new GpuError('GPU_PROGRAM_INVALID', `${what} returned a promise`);
+}
+
 function describe(found: unknown): string {
   if (found === undefined || found === null || typeof found === 'number') return String(found);
   if (Array.isArray(found)) return 'a list';

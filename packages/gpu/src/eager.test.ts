@@ -1,5 +1,5 @@
 import { createAllocator, createHostArena } from '@ganglion/memory';
-import { describe, expect, expectTypeOf, test } from 'vitest';
+import { describe, expect, expectTypeOf, test, vi } from 'vitest';
 import { cpu } from './cpu/cpu.js';
 import { deviceBackend } from './device/device-backend.js';
 import type { Eager, EagerTensor } from './eager.js';
@@ -423,4 +423,16 @@ test('elements in lists of rows are refused, and take no memory', () => {
   expect(() => eager.tensor([2], [[1], [2]] as never))
     .toThrow('tensor: an element is a list, needed is a number');
   expect(allocated()).toBe(0);
+});
+
+test('an async function that is refused by run does not end the process later', async () => {
+  const { eager } = fixture();
+  const unhandled = vi.fn<() => void>();
+  process.once('unhandledRejection', unhandled);
+  const failure = new Error('after an await');
+  const record = (): Promise<never> => Promise.reject(failure);
+  expect(() => eager.run([], record as never)).toThrow('run: its function returned a promise');
+  await new Promise(setImmediate);
+  process.off('unhandledRejection', unhandled);
+  expect(unhandled).not.toHaveBeenCalled();
 });

@@ -1,4 +1,4 @@
-import { checkArgument } from './argument-check.js';
+import { checkArgument, withoutPromise } from './argument-check.js';
 import { CompiledPrograms } from './compiled-programs.js';
 import type { Backend, DType, Program, Shape, Slot } from './contract.js';
 import { castElements, conversionOf } from './cpu/plain-cast.js';
@@ -142,7 +142,7 @@ class EagerTensors implements Eager {
     const tape = createTape();
     const symbols = inputs.map(({ shape, dtype }) => tape.input(shape, dtype));
     const recorded = record(tape, ...symbols as { [Key in keyof Inputs]: Tensor });
-    const results = resultsOf(recorded);
+    const results = resultsOf(withoutPromise('run: its function', recorded));
     const unique = [...new Set(results)];
     const outputs = unique.map((result) => outputOf(tape, result));
     const program = withOutputs(tape.program(), outputs);
@@ -180,11 +180,7 @@ class EagerTensors implements Eager {
     this.#scopes.push(made);
     let kept: ReadonlySet<unknown> = new Set();
     try {
-      const result = body();
-      if (result instanceof Promise) {
-        result.catch(() => undefined); // it goes on with freed tensors, and nobody else has it
-        throw new GpuError('GPU_PROGRAM_INVALID', 'scope: its body returned a promise');
-      }
+      const result = withoutPromise('scope: its body', body());
       kept = objectsIn(result);
       return result;
     } finally {

@@ -84,3 +84,10 @@ test('a parameter that is only behind detach is one that the losses do not depen
     'the losses do not depend on parameter 1',
   );
 });
+
+test('an async function is refused: what it records after an await would have gradients', () => {
+  const tape = createTape();
+  const w = tape.parameter([2]);
+  expect(() => tape.noGrad(async () => tanhOf(tape, await Promise.resolve(w))))
+    .toThrow('noGrad: its function returned a promise');
+});

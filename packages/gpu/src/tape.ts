@@ -1,4 +1,4 @@
-import { checkArgument } from './argument-check.js';
+import { checkArgument, withoutPromise } from './argument-check.js';
 import type { Recording } from './checkpoint.js';
 import { checkSame } from './checkpoint.js';
 import type { DType, Expression, Program, Shape, ValueId } from './contract.js';
@@ -304,7 +304,8 @@ class RecordingTape implements Tape {
   /** What `record` records, as one group, and the groups inside it, which the tape forgets. */
   #span(name: string, record: () => Tensor): readonly [Span, readonly Group[]] {
     const from = this.#builder.ops.length;
-    const result = this.#values.own(`${name}: its result`, record());
+    const recorded = withoutPromise(`${name}: its function`, record());
+    const result = this.#values.own(`${name}: its result`, recorded);
     const own = this.#builder.ops.slice(from);
     if (!own.some((op) => operandsOf(op).writes.includes(result.id))) {
       const message = `${name}: its result is of none of the operations it recorded`;
@@ -323,7 +324,7 @@ class RecordingTape implements Tape {
 
   noGrad<Result>(record: () => Result): Result {
     checkArgument('noGrad: record', record, 'a function');
-    return this.#values.giving(true, record);
+    return withoutPromise('noGrad: its function', this.#values.giving(true, record));
   }
 
   gradients(request: GradientRequest): readonly Tensor[] {

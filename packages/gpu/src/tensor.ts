@@ -212,7 +212,10 @@ export interface Tape {
   checkpoint(record: () => Tensor): Tensor;
   /** `a` as a number given: no gradient goes back through what is returned, which shares memory. */
   detach(a: Tensor): Tensor;
-  /** What `record` records counts as given: no gradient goes back through it. Calls may nest. */
+  /**
+   * What `record` records counts as given: no gradient goes back through it. Calls may nest.
+   * @throws GpuError GPU_PROGRAM_INVALID where it returns a promise
+   */
   noGrad<Result>(record: () => Result): Result;
   /**
    * Appends the operations that compute, for each tensor of `of`, its gradient per shard: of shape

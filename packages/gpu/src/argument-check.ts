@@ -1,3 +1,4 @@
+import { isGeneratorObject } from 'node:util/types';
 import { GpuError } from './errors.js';
 
 /** Refuses arguments that the types forbid, for callers without types. */
@@ -7,7 +8,7 @@ const isObject = (found: unknown): found is Record<string, unknown> =>
 
 type Kind =
   'a tensor' | 'a tape' | 'an expression' | 'a term' | 'a view' | 'a list' | 'a function' |
-  'an object' | 'a number' | 'a boolean';
+  'an object' | 'a number' | 'a boolean' | "'samples' or 'all'";
 
 const KINDS: Readonly<Record<Kind, (found: unknown) => boolean>> = {
   'a tensor': (found) => isObject(found) && Array.isArray(found['shape']),
@@ -20,6 +21,7 @@ const KINDS: Readonly<Record<Kind, (found: unknown) => boolean>> = {
   'an object': isObject,
   'a number': (found) => typeof found === 'number',
   'a boolean': (found) => typeof found === 'boolean',
+  "'samples' or 'all'": (found) => found === 'samples' || found === 'all',
 };
 
 /** @throws GpuError GPU_ARGUMENT_INVALID */
@@ -38,10 +40,12 @@ export function checkOperands(what: string, tape: unknown, tensors: object = {})
 
 /**
  * For what a caller's function has returned, of which only what it did before its first await
- * would count.
+ * would count, and of a generator nothing.
  * @throws GpuError GPU_PROGRAM_INVALID
  */
-export function withoutPromise<Result>(what: string, result: Result): Result {
+export function finishedResult<Result>(what: string, result: Result): Result {
+  if (isGeneratorObject(result))
+    throw new GpuError('GPU_PROGRAM_INVALID', `${what} returned a generator`);
   if (!(result instanceof Promise)) return result;
   result.catch(() => undefined); // it goes on, and nobody else has it
   throw new GpuError('GPU_PROGRAM_INVALID', `${what} returned a promise`);

@@ -297,6 +297,9 @@ describe('EAGER-2, KERNELS-A1: scope', () => {
       eager.run([x], square);
       await Promise.resolve();
     })).toThrow('scope: its body returned a promise');
+    expect(() => eager.scope(function* later() {
+      yield eager.run([x], square);
+    })).toThrow('scope: its body returned a generator');
     expect(eager.live).toBe(1);
   });
 

@@ -1,4 +1,4 @@
-import { checkArgument, withoutPromise } from './argument-check.js';
+import { checkArgument, finishedResult } from './argument-check.js';
 import { CompiledPrograms } from './compiled-programs.js';
 import type { Backend, DType, Program, Shape, Slot } from './contract.js';
 import { castElements, conversionOf } from './cpu/plain-cast.js';
@@ -64,7 +64,7 @@ export interface Eager {
    * Runs `body` and frees the tensors that it made, except those that it returns: a tensor, or
    * tensors in arrays, maps, sets and own fields of objects and functions that are not private, at
    * any depth. They belong to the scope around this one. Scopes nest.
-   * @throws GpuError GPU_PROGRAM_INVALID for a body that returns a promise
+   * @throws GpuError GPU_PROGRAM_INVALID for a body that returns a promise or a generator
    */
   scope<Result>(body: () => Result): Result;
   /** @throws GpuError GPU_STALE_SLOT */
@@ -142,7 +142,7 @@ class EagerTensors implements Eager {
     const tape = createTape();
     const symbols = inputs.map(({ shape, dtype }) => tape.input(shape, dtype));
     const recorded = record(tape, ...symbols as { [Key in keyof Inputs]: Tensor });
-    const results = resultsOf(withoutPromise('run: its function', recorded));
+    const results = resultsOf(finishedResult('run: its function', recorded));
     const unique = [...new Set(results)];
     const outputs = unique.map((result) => outputOf(tape, result));
     const program = withOutputs(tape.program(), outputs);
@@ -180,7 +180,7 @@ class EagerTensors implements Eager {
     this.#scopes.push(made);
     let kept: ReadonlySet<unknown> = new Set();
     try {
-      const result = withoutPromise('scope: its body', body());
+      const result = finishedResult('scope: its body', body());
       kept = objectsIn(result);
       return result;
     } finally {

@@ -54,6 +54,10 @@ test.each([
     'sgd has no option nesterov; it has learningRate, momentum, weightDecay',
   ],
   [
+    () => resolveSgdOptions({ learningRate: 1, constructor: 1 } as never),
+    'sgd has no option constructor; it has learningRate, momentum, weightDecay',
+  ],
+  [
     () => resolveAdamwOptions({ learningRate: 1, beta1: 1.5 }),
     'adamw: beta1 1.5 is not in [0, 1)',
   ],

@@ -110,7 +110,7 @@ function resolve<T extends object>(
 ): Required<T> {
   checkArgument(`${what}: options`, options, 'an object');
   for (const key of Object.keys(options)) {
-    if (key in defaults) continue;
+    if (Object.hasOwn(defaults, key)) continue;
     const known = Object.keys(defaults).join(', ');
     throw new GpuError('GPU_OPTION_INVALID', `${what} has no option ${key}; it has ${known}`);
   }

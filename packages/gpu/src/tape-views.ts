@@ -36,6 +36,7 @@ export class TapeViews implements Pick<Tape, 'part' | 'view' | 'viewGradient' | 
 
   view(a: Tensor, view: View, into?: Shape, of: ViewOf = 'samples'): Tensor {
     checkArgument('view: view', view, 'a view');
+    checkArgument('view: of', of, "'samples' or 'all'");
     const shape = into ?? view.sizes;
     const { shape: whole, dtype } = this.#values.own('view: a', a);
     const source = of === 'all' ? this.part(a, 0, [1, elementCount(whole)]) : a;

@@ -1,4 +1,4 @@
-import { checkArgument, withoutPromise } from './argument-check.js';
+import { checkArgument, finishedResult } from './argument-check.js';
 import type { Recording } from './checkpoint.js';
 import { checkSame } from './checkpoint.js';
 import type { DType, Expression, Program, Shape, ValueId } from './contract.js';
@@ -304,7 +304,7 @@ class RecordingTape implements Tape {
   /** What `record` records, as one group, and the groups inside it, which the tape forgets. */
   #span(name: string, record: () => Tensor): readonly [Span, readonly Group[]] {
     const from = this.#builder.ops.length;
-    const recorded = withoutPromise(`${name}: its function`, record());
+    const recorded = finishedResult(`${name}: its function`, record());
     const result = this.#values.own(`${name}: its result`, recorded);
     const own = this.#builder.ops.slice(from);
     if (!own.some((op) => operandsOf(op).writes.includes(result.id))) {
@@ -324,7 +324,7 @@ class RecordingTape implements Tape {
 
   noGrad<Result>(record: () => Result): Result {
     checkArgument('noGrad: record', record, 'a function');
-    return withoutPromise('noGrad: its function', this.#values.giving(true, record));
+    return finishedResult('noGrad: its function', this.#values.giving(true, record));
   }
 
   gradients(request: GradientRequest): readonly Tensor[] {

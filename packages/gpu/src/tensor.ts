@@ -214,7 +214,7 @@ export interface Tape {
   detach(a: Tensor): Tensor;
   /**
    * What `record` records counts as given: no gradient goes back through it. Calls may nest.
-   * @throws GpuError GPU_PROGRAM_INVALID where it returns a promise
+   * @throws GpuError GPU_PROGRAM_INVALID where it returns a promise or a generator
    */
   noGrad<Result>(record: () => Result): Result;
   /**

@@ -180,3 +180,11 @@ test('in a segment axis 0 is the batch and stays', () => {
     build: (builder, x) => transpose(builder, x, [1, 0]),
   })).toThrow('a view along axis 0, which is the batch of a segment');
 });
+
+test('a view is of samples or of all, and of nothing else', () => {
+  const tape = createTape();
+  const a = tape.input([2, 6]);
+  const view = { offset: 0, sizes: [6], strides: [1] };
+  expect(() => reshape(tape, a, [12], 'All' as never)).toThrow('reshape: of is a string, needed');
+  expect(() => tape.view(a, view, [6], 'All' as never)).toThrow("needed is 'samples' or 'all'");
+});

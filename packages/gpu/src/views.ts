@@ -26,6 +26,7 @@ export function reshape(
 ): Tensor {
   checkOperands('reshape', tape, { a });
   checkShape(shape, 'reshape');
+  checkArgument('reshape: of', of, "'samples' or 'all'");
   if (a.shape.length === 0 && of === 'samples') return reshape(tape, a, shape, 'all');
   const count = elementCount(of === 'all' ? a.shape : a.shape.slice(1));
   if (count !== elementCount(shape)) {

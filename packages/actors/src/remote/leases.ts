@@ -16,12 +16,19 @@ const RETRY_MS = 1_000;
 const LOOK_MS = 100;
 const FENCE_MS_MAX = 2 ** 30;
 
+interface Held {
+  readonly lost: () => void;
+  /** As the last look found it. */
+  untilMs: number;
+}
+
 /** See the file's header. */
 export class Leases {
   readonly #thread: ActorThread;
   readonly #lease: (name: string) => Promise<Lease>;
-  /** Each with what is called when it is lost, and until when the last look found it good. */
-  readonly #held = new Map<Lease, { readonly lost: () => void; untilMs: number }>();
+  readonly #held = new Map<Lease, Held>();
+  /** What the workers were told last. */
+  #fenceMs = 0;
   #timer: Timer | undefined;
   #isClosed = false;
 
@@ -38,10 +45,9 @@ export class Leases {
     while (!this.#isClosed) {
       try {
         const lease = await this.#lease(name);
-        this.#held.set(lease, { lost, untilMs: Infinity });
         if (this.#isClosed) this.release(lease);
         else {
-          this.#watch();
+          this.#admit(lease, { lost, untilMs: Infinity });
           return lease;
         }
       } catch {
@@ -67,29 +73,44 @@ export class Leases {
     await Promise.all(held.map((lease) => lease.release().catch(() => undefined)));
   }
 
-  #watch(): void {
-    this.#look();
-    this.#timer?.cancel();
-    if (this.#held.size > 0 && !this.#isClosed)
-      this.#timer = this.#thread.timers.after(LOOK_MS, () => this.#watch());
+  /** Between two looks a new one is looked at alone, or n of them would take n²/2 looks. */
+  #admit(lease: Lease, held: Held): void {
+    this.#held.set(lease, held);
+    const isLookNear = this.#timer !== undefined && this.#held.size > 1 &&
+      this.#thread.clock.monotonicMs() + LOOK_MS < this.#fenceMs;
+    if (!isLookNear) this.#watch();
+    else if (this.#confirm(lease, held)) this.#fence(Math.min(this.#fenceMs, held.untilMs));
   }
 
-  #look(): void {
-    const { words, memory, clock } = this.#thread;
-    for (const [lease, known] of this.#held) {
-      const nowMs = clock.monotonicMs();
-      if (nowMs < known.untilMs && lease.isHeld()) known.untilMs = nowMs + lease.validForMs();
-      else {
-        this.release(lease);
-        known.lost();
-      }
-    }
+  #watch(): void {
+    let untilMs = Infinity;
+    for (const [lease, held] of this.#held)
+      if (this.#confirm(lease, held)) untilMs = Math.min(untilMs, held.untilMs);
+    this.#timer?.cancel();
+    this.#timer = undefined;
     // What ran under the last of them stays fenced.
     if (this.#held.size === 0) return;
-    let validMs = FENCE_MS_MAX;
-    for (const lease of this.#held.keys()) validMs = Math.min(validMs, lease.validForMs());
+    this.#fence(untilMs);
+    this.#timer = this.#thread.timers.after(LOOK_MS, () => this.#watch());
+  }
+
+  /** False for one that is lost, which its holder is told. */
+  #confirm(lease: Lease, held: Held): boolean {
+    // The time first: a process that stands still between the two must not gain by it.
+    const nowMs = this.#thread.clock.monotonicMs();
+    const isGood = nowMs < held.untilMs && lease.isHeld();
+    if (isGood) held.untilMs = nowMs + lease.validForMs();
+    else {
+      this.release(lease);
+      held.lost();
+    }
+    return isGood;
+  }
+
+  #fence(untilMs: number): void {
+    const { words, memory, clock } = this.#thread;
     const { system } = memory.region.plan.sections;
-    const fenceMs = Math.floor(clock.monotonicMs() + validMs) | 0;
-    Atomics.store(words, system.word + SystemBlock.word.fenceMs, fenceMs);
+    this.#fenceMs = Math.min(untilMs, clock.monotonicMs() + FENCE_MS_MAX);
+    Atomics.store(words, system.word + SystemBlock.word.fenceMs, Math.floor(this.#fenceMs) | 0);
   }
 }

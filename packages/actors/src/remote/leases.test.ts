@@ -1,0 +1,51 @@
+/** What a node does to know that it holds its leases. */
+import type { Lease } from '@ganglion/distribution/contract';
+import { expect, test } from 'vitest';
+import { near } from '../fixtures/near-node.js';
+import { SystemBlock } from '../layouts.js';
+import type { ActorThread } from '../thread.js';
+import { Leases } from './leases.js';
+
+/** Leases that are good until the time that their name says, and a clock that a test moves. */
+function holder(onLook: () => void = () => undefined) {
+  const { words, memory, timers } = near().system.main;
+  const time = { nowMs: 0 };
+  const clock = { monotonicMs: () => time.nowMs };
+  const thread = { words, memory, timers, clock } as ActorThread; // all that leases use
+  const leases = new Leases(thread, async (name): Promise<Lease> => ({
+    name, epoch: 1,
+    isHeld: () => time.nowMs < Number(name),
+    validForMs: () => {
+      const leftMs = Math.max(0, Number(name) - time.nowMs);
+      onLook();
+      return leftMs;
+    },
+    release: async () => undefined,
+  }));
+  const fence = memory.region.plan.sections.system.word + SystemBlock.word.fenceMs;
+  return { leases, time, fenceMs: () => words[fence] };
+}
+
+test('a new lease is no reason to look at all the others', async () => {
+  let looks = 0;
+  const { leases, fenceMs } = holder(() => void (looks += 1));
+  for (let n = 0; n < 200; n++) await leases.take('5000', () => undefined);
+  expect([looks <= 2 * 200, fenceMs()]).toEqual([true, 5_000]);
+  await leases.take('3000', () => undefined);
+  expect(fenceMs()).toBe(3_000);
+});
+
+test('LEASES-1: a new lease is not fenced for one that has run out meanwhile', async () => {
+  const { leases, time, fenceMs } = holder();
+  const lost: string[] = [];
+  await leases.take('1000', () => void lost.push('first'));
+  time.nowMs = 2_000;
+  await leases.take('3000', () => void lost.push('second'));
+  expect([lost, fenceMs()]).toEqual([['first'], 3_000]);
+});
+
+test('CLUSTER-C6: a process that stands still in a look runs nothing longer for it', async () => {
+  const { leases, time, fenceMs } = holder(() => void (time.nowMs += 400));
+  await leases.take('1000', () => undefined);
+  expect(fenceMs()).toBe(1_000);
+});

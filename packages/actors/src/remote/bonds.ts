@@ -139,9 +139,9 @@ export class Bonds {
     const { relations } = thread;
     const other = { low: fromLow, high: fromHigh };
     // The link may be one to a stand-in that follows a name.
-    const linked = peer.standInsOf(other).find((standIn) => relations.isLinked(standIn, own));
+    const linked = peer.firstOf(other, (standIn) => relations.isLinked(standIn, own));
     // Of an actor that has ended no behaviour is told, and any will do for its last moment.
-    const isPassing = number < 0 && peer.standInsOf(other).length === 0;
+    const isPassing = number < 0 && peer.firstOf(other) === undefined;
     const standIn = linked ?? ifRoom(() => isPassing
       ? standIns.make(peer, other, thread.behaviourOf(own.low, own.high))
       : this.#standInOf(peer, other, number));
@@ -157,9 +157,9 @@ export class Bonds {
   }
 
   #standInOf(peer: Peer, other: IdWords, behaviour: number): StandIn | undefined {
-    if (behaviour < 0) return peer.standInsOf(other)[0];
+    if (behaviour < 0) return peer.firstOf(other);
     const { low } = this.#parts.border.standInOf(peer, other, behaviour);
-    return peer.standInsOf(other).find((standIn) => standIn.low === low);
+    return peer.firstOf(other, (standIn) => standIn.low === low);
   }
 
   #end(standIn: StandIn, own: IdWords, exit: number): void {

@@ -312,7 +312,7 @@ export class Exchange {
       return isNobody ? NOBODY : this.#strangers.standInFor(actor, behaviour);
     }
     // One that follows a name or a key stands for this actor only for now.
-    const known = peer.standInsOf(actor).find((one) => !this.#border.follows(one));
+    const known = peer.firstOf(actor, (one) => !this.#border.follows(one));
     if (known !== undefined) return known;
     const made = this.#standIns.make(peer, actor, behaviour);
     peer.send(FrameKind.watch, actor);

@@ -124,8 +124,7 @@ export class Letters {
     const carried = this.#carried(behaviour, index, frame.detail);
     const payload =
       behaviour < 0 ? NO_CARGO : ifRoom(() => this.#cargo.enter(peer, carried, frame));
-    const key = idKey(frame.fromLow, frame.fromHigh);
-    const from = peer.standIns.get(key)?.[0] ?? peer.ended.get(key) ?? NOBODY;
+    const from = lastKnown(peer, { low: frame.fromLow, high: frame.fromHigh }) ?? NOBODY;
     const header = (frame.detail & LETTER_BITS) | RETURNED_MESSAGE;
     const slot = this.#write({ from, header, index, receiver: behaviour + 1, payload });
     thread.mail.notices.enter(indexOfId(low));
@@ -134,8 +133,7 @@ export class Letters {
 
   /** A message that this node has sent came back: it is dead here. */
   returned(peer: Peer, frame: Frame, cause: DeadLetterCause): void {
-    const key = idKey(frame.low, frame.high);
-    const standIn = peer.standIns.get(key)?.[0] ?? peer.ended.get(key);
+    const standIn = lastKnown(peer, frame);
     const thread = this.#thread;
     if (standIn === undefined) {
       thread.letters.count(cause);
@@ -216,4 +214,9 @@ export class Letters {
     this.#cargo.write(slot, payload, block);
     if (block !== 0) this.#attachments.settle(payload.large, block, true);
   }
+}
+
+/** What stands for an actor of a node, or did until lately. */
+function lastKnown(peer: Peer, actor: IdWords): StandIn | undefined {
+  return peer.firstOf(actor) ?? peer.ended.get(idKey(actor.low, actor.high));
 }

@@ -51,7 +51,7 @@ export class Peer implements PackTarget {
   /** Index here by its number there; undefined for one that differs here. */
   readonly behaviours = new Map<number, number | undefined>();
   /** By `idKey` of the actor (STAND-IN-1). */
-  readonly standIns = new Map<number, readonly StandIn[]>();
+  readonly standIns = new Map<number, Set<StandIn>>();
   /** The last ENDED_MAX stand-ins that ended, by `idKey` of their actors; all that end with it. */
   readonly ended = new Map<number, StandIn>();
   readonly unlinks = new Unlinks();
@@ -76,7 +76,14 @@ export class Peer implements PackTarget {
 
   /** All that stand for an actor of the node. */
   standInsOf({ low, high }: IdWords): readonly StandIn[] {
-    return this.standIns.get(idKey(low, high)) ?? [];
+    return [...this.standIns.get(idKey(low, high)) ?? []];
+  }
+
+  /** The oldest of them, or of those that suit. */
+  firstOf({ low, high }: IdWords, suits?: (standIn: StandIn) => boolean): StandIn | undefined {
+    for (const standIn of this.standIns.get(idKey(low, high)) ?? [])
+      if (suits?.(standIn) ?? true) return standIn;
+    return undefined;
   }
 
   /** Remembers a stand-in, for letters that come after its end. */

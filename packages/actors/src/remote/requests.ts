@@ -38,6 +38,8 @@ export interface RequestsParts {
 export class Requests {
   readonly #parts: RequestsParts;
   readonly #pending = new Map<number, StandIn>();
+  /** The same the other way round: a stand-in waits for one answer at a time. */
+  readonly #numbers = new Map<StandIn, number>();
   #last = 0;
 
   constructor(parts: RequestsParts) {
@@ -78,7 +80,9 @@ export class Requests {
 
   #begin(standIn: StandIn): Pick<Frame, 'number' | 'detail'> {
     this.#last = (this.#last + 1) | 0;
+    this.forget(standIn);
     this.#pending.set(this.#last, standIn);
+    this.#numbers.set(standIn, this.#last);
     const { peer, behaviour } = standIn;
     return { number: this.#last, detail: this.#parts.border.tell(peer, behaviour) };
   }
@@ -87,20 +91,20 @@ export class Requests {
   take(peer: Peer, number: number): StandIn | undefined {
     const standIn = this.#pending.get(number);
     if (standIn?.peer !== peer) return undefined;
-    this.#pending.delete(number);
+    this.forget(standIn);
     return standIn;
   }
 
   /** A stand-in has ended, so that its answer is of no use. */
   forget(standIn: StandIn): void {
-    for (const [number, other] of this.#pending)
-      if (other === standIn) this.#pending.delete(number);
+    const number = this.#numbers.get(standIn);
+    if (number !== undefined) this.#pending.delete(number);
+    this.#numbers.delete(standIn);
   }
 
   /** A node is gone, and answers no more. Stand-ins of keys outlive it. */
   forgetNode(peer: Peer): void {
-    for (const [number, standIn] of this.#pending)
-      if (standIn.peer === peer) this.#pending.delete(number);
+    for (const standIn of this.#pending.values()) if (standIn.peer === peer) this.forget(standIn);
   }
 
   /** Starts or finds an actor for another node, and answers. @returns the actor */

@@ -138,9 +138,9 @@ export class StandIns {
     const { peer, actor } = standIn;
     if (actor === undefined) return;
     const key = idKey(actor.low, actor.high);
-    const others = peer.standIns.get(key)?.filter((other) => other !== standIn) ?? [];
-    if (others.length > 0) peer.standIns.set(key, others);
-    else peer.standIns.delete(key);
+    const all = peer.standIns.get(key);
+    all?.delete(standIn);
+    if (all?.size === 0) peer.standIns.delete(key);
     peer.remember(key, standIn);
   }
 
@@ -148,10 +148,9 @@ export class StandIns {
     const { words, memory } = this.#thread;
     const { standIns } = standIn.peer;
     const key = idKey(low, high);
-    const others = standIns.get(key) ?? [];
     standIn.actor = { low, high };
-    standIn.isPaused = others.some(({ isPaused }) => isPaused);
-    standIns.set(key, [...others, standIn]);
+    standIn.isPaused = standIn.peer.firstOf(standIn.actor)?.isPaused === true;
+    standIns.set(key, (standIns.get(key) ?? new Set<StandIn>()).add(standIn));
     const heap = memory.heapWordOf(standIn.index);
     Atomics.store(words, heap + StandInHeap.word.high, high);
     Atomics.store(words, heap + StandInHeap.word.low, low);

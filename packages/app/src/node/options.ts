@@ -44,8 +44,8 @@ export interface NodeOptions {
    */
   readonly folder: string;
   /**
-   * URL of a folder: nodes know behaviours by the paths of their modules below it, so it holds the
-   * same program on all of them.
+   * URL of a folder, with its last slash: nodes know behaviours by the paths of their modules below
+   * it, so it holds the same program on all of them.
    */
   readonly root: string;
   /** @default the one that `listen` asks for, with `secretFile` */
@@ -80,10 +80,8 @@ export function placeOf(options: NodeOptions): NodePlace {
     const text: unknown = options[name];
     if (typeof text !== 'string' || text === '') throw invalid(`a node needs the option ${name}`);
   }
+  requireAddresses(options);
   if (options.id === 'leastLoaded') throw invalid('leastLoaded is a placement, and no id');
-  if (/:\/\/.*:0+$/.test(options.publicAddress ?? '')) {
-    throw invalid('the public address has port 0, at which no other node reaches this one');
-  }
   for (const kind of PARTS) if (options[kind] !== undefined) requirePart(kind, options[kind]);
   const { system: _, secretFile, seeds: addresses = [], ...place } = options;
   if (place.transport !== undefined && secretFile !== undefined) {
@@ -98,4 +96,19 @@ export function placeOf(options: NodeOptions): NodePlace {
     transport: place.transport ?? transportFor(place.listen, { secretFile }),
     discovery: place.discovery ?? seeds(addresses),
   };
+}
+
+/** With any of these mistakes a node would start, and fail far from the cause. */
+function requireAddresses({ root, publicAddress = '', seeds: list = [] }: NodeOptions): void {
+  if (!/^file:.*\/$/.test(root)) {
+    throw invalid(`root is ${root}, must be the file: URL of a folder with its last slash, ` +
+      "such as new URL('.', import.meta.url).href");
+  }
+  if (!Array.isArray(list) || list.some((seed) => typeof seed !== 'string')) {
+    throw invalid('seeds must be a list of addresses');
+  }
+  if (typeof publicAddress !== 'string') throw invalid('the public address must be a text');
+  if (/:\/\/.*:0+$/.test(publicAddress)) {
+    throw invalid('the public address has port 0, at which no other node reaches this one');
+  }
 }

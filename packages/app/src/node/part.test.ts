@@ -59,6 +59,17 @@ it('what cannot be a node is refused before a thread starts', () => {
   expect(() => swim({ detector: phiAccrual as never })).toThrow('must be plain data');
 });
 
+it.each(['/srv/app/', '.', 'file:///srv/app', 'file:///srv/app/main.js', 'https://host/app/'])(
+  'a root of %s is refused, since no other node would find a behaviour by it', (root) => {
+    expect(() => placeOf({ ...NODE, root })).toThrow(`root is ${root}, must be the file: URL`);
+  });
+
+it('seeds are a list of texts, and a public address is a text', () => {
+  for (const seeds of ['tcp://a:1', null, [7420]])
+    expect(() => placeOf({ ...NODE, seeds: seeds as never })).toThrow('seeds must be a list');
+  expect(() => placeOf({ ...NODE, publicAddress: 7420 as never })).toThrow('must be a text');
+});
+
 it('a certificate is refused before and after its dates', () => {
   const [certificate = ''] = rootCertificates;
   const { validFrom, validTo } = new X509Certificate(certificate);

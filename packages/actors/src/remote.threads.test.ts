@@ -46,6 +46,24 @@ test('actors of two systems reach each other over sockets', async () => {
   expect(sum.id.node).toBeGreaterThan(0);
 });
 
+test('an option that would have no effect is refused', () => {
+  const [a] = systems as [ActorSystem];
+  const sharded = (options: unknown) => () => a.sharded('sums', Sum as never, options as never);
+  expect(sharded({ host: false })).toThrow('sharded has no option host; it has hosts');
+  expect(sharded({ hosts: 'false' })).toThrow('hosts is of type string; it must be a boolean');
+  expect(sharded(null)).toThrow('must be an object');
+  for (const where of [{ node: 'b' }, { device: 'cuda' }])
+    expect(() => a.spawn(Sum, 1, { ...where, worker: 0 })).toThrow('not with node or device');
+});
+
+test('who forgets the behaviour of an actor of the cluster is told so', () => {
+  const [a] = systems as [ActorSystem];
+  const none = undefined as never;
+  expect(() => a.sharded('sums', none)).toThrow('undefined is no behaviour');
+  expect(() => a.singleton('sum', none)).toThrow('undefined is no behaviour');
+  expect(() => a.actorInCluster('sum', none)).toThrow('undefined is no behaviour');
+});
+
 test('CLUSTER-C6, CLUSTER-NAME-3: who leaves hands over a tree and frees a name', async () => {
   const [a, b] = systems as [ActorSystem, ActorSystem];
   const office = supervisor({ children: [child('sum', Sum, 5)] });

@@ -1,8 +1,8 @@
 /** Types of sharded actors, as one thread refers to them. Where they run: shard-holder.ts. */
 import type { AnyBehaviour } from './contract/behaviour.js';
 import type { ActorRef } from './contract/ref.js';
-import type { KeyedBehaviour, Sharded } from './contract/sharding.js';
-import { ActorsError } from './errors.js';
+import type { KeyedBehaviour, Sharded, ShardedOptions } from './contract/sharding.js';
+import { ActorsError, requireOptions } from './errors.js';
 import { KEY_BYTES_MAX } from './limits.js';
 import { nameKey } from './names-key.js';
 import { requestActor, requireCluster } from './remote/request.js';
@@ -46,17 +46,29 @@ export function shardedOn<B extends KeyedBehaviour>(
 ): Sharded<B> {
   requireCluster(thread, `sharded ${name}`);
   nameKey(name);
+  const program = thread.programFor(behaviour);
   const ofThread = types.get(thread) ?? new Map<string, ShardedActors>();
   types.set(thread, ofThread);
   const known = ofThread.get(name) ?? new ShardedActors(thread, name, behaviour);
   const isKeyed = behaviour.code.init !== undefined;
-  if (!isKeyed || thread.programFor(known.behaviour) !== thread.programFor(behaviour)) {
+  if (!isKeyed || thread.programFor(known.behaviour) !== program) {
     const text = isKeyed ? `behave as ${known.behaviour.name}` : 'need an init that takes the key';
     const subject = `${behaviour.name}: actors of ${name}`;
     throw new ActorsError('ACTORS_DEFINITION_INVALID', `${subject} ${text}`);
   }
   ofThread.set(name, known);
   return known as Sharded<B>;
+}
+
+/** @throws ActorsError ACTORS_OPTION_INVALID */
+export function isHost(options: ShardedOptions): boolean {
+  requireOptions('sharded', options);
+  const { hosts = true, ...others } = options;
+  const [unknown] = Object.keys(others);
+  if (unknown === undefined && typeof hosts === 'boolean') return hosts;
+  throw new ActorsError('ACTORS_OPTION_INVALID', unknown === undefined
+    ? `hosts is of type ${typeof hosts}; it must be a boolean`
+    : `sharded has no option ${unknown}; it has hosts`);
 }
 
 function checkKey(type: string, key: string): void {

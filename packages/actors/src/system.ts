@@ -33,7 +33,7 @@ import type { KnownNode } from './remote/known-nodes.js';
 import { requestActor, requestSpawn } from './remote/request.js';
 import { drainInbox, settleInDoubt } from './reply.js';
 import { schedulers } from './scheduler.js';
-import { shardedOn } from './sharded.js';
+import { isHost, shardedOn } from './sharded.js';
 import { Sleeper } from './sleeper.js';
 import type { KeyedBehaviour, Sharded, ShardedOptions } from './contract/sharding.js';
 import type { SupervisorSpec } from './contract/supervision.js';
@@ -213,9 +213,10 @@ class MainSystem implements ActorSystem {
   sharded<B extends KeyedBehaviour>(
     name: string,
     behaviour: B,
-    { hosts = true }: ShardedOptions = {},
+    options: ShardedOptions = {},
   ): Sharded<B> {
     this.#checkRunning();
+    const hosts = isHost(options);
     const actors = shardedOn(this.#thread, name, behaviour);
     if (hosts) this.#post({ kind: 'host', name, behaviour: this.#thread.programFor(behaviour) });
     return actors;

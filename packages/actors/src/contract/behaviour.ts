@@ -41,6 +41,7 @@ export type ExitRequest = 'normal' | 'shutdown' | 'killed';
 export interface SpawnOptions {
   /**
    * Index of the worker that it stays on; or it begins on the one with the fewest runnable actors.
+   * Not with `node` or `device`.
    * @default it begins on the spawner's; from the main thread on each worker in turn
    */
   readonly worker?: number | 'leastLoaded';

@@ -29,7 +29,7 @@ export class ClusterCalls {
     subject: SupervisorSpec | AnyBehaviour,
     args: unknown,
   ): SingletonTreeHandle | ActorRef {
-    return 'children' in subject
+    return typeof subject === 'object' && subject !== null && 'children' in subject
       ? this.#trees.singleton(name, subject)
       : this.#refOf(subject, { scope: 'singleton', name, args });
   }
@@ -62,7 +62,7 @@ export class ClusterCalls {
     wanted: Extract<WantedActor, { readonly scope: string }>,
   ): ActorRefObject {
     nameKey(wanted.name);
-    const key = `${clusterKey(wanted.scope, wanted.name)}\n${behaviour.module}\n${behaviour.name}`;
+    const key = `${clusterKey(wanted.scope, wanted.name)}\n${this.#thread.programFor(behaviour)}`;
     const known = this.#refs.get(key);
     if (known?.alive === true) return known;
     const ref = requestActor(this.#thread, behaviour, wanted);

@@ -96,8 +96,12 @@ export function requestSpawn(
   thread: ActorThread,
   behaviour: AnyBehaviour,
   args: unknown,
-  { node = LEAST_LOADED, device }: SpawnOptions,
+  { node = LEAST_LOADED, device, worker }: SpawnOptions,
 ): ActorRefObject {
+  if (worker !== undefined) {
+    const text = `worker is ${String(worker)}; it is one of this node's, not with node or device`;
+    throw new ActorsError('ACTORS_OPTION_INVALID', text);
+  }
   if (device !== undefined) {
     if (typeof device !== 'string' || node !== LEAST_LOADED) {
       const text = `device is ${String(device)}; it must name a backend, without the id of a node`;

@@ -10,6 +10,8 @@ import type { OnReadOpts, SocketConstructorOpts } from 'node:net';
 
 import type { FrameReader } from './frames.js';
 import { GREETING_BYTES, isGreeting } from './greeting.js';
+import { endTurnIfLong } from './turns.js';
+import type { Source } from './turns.js';
 
 const SHARED = new Uint8Array(65_536);
 const NOTHING = new Uint8Array();
@@ -23,7 +25,9 @@ export class Intake {
     buffer: () => this.#reader?.room ?? SHARED,
     callback: (count, buffer) => {
       if (buffer === SHARED) return this.#push(SHARED.subarray(0, count));
+      const sinceMs = performance.now();
       this.#reader?.advance(count);
+      this.#endRead(sinceMs);
       return true;
     },
   };
@@ -31,6 +35,7 @@ export class Intake {
   /** What came before there was a reader. */
   #early: Uint8Array = NOTHING;
   #reader: FrameReader | undefined;
+  #socket: Source | undefined;
 
   /** @param greeted is told once whether the first bytes greet; never if too few come */
   constructor(greeted: (isGreeting: boolean) => void) {
@@ -45,17 +50,24 @@ export class Intake {
   }
 
   /** Gives the reader what follows the greeting; the caller resumes the socket. */
-  attach(reader: FrameReader): void {
+  attach(reader: FrameReader, socket: Source): void {
     const early = this.#early;
     this.#early = NOTHING;
     this.#reader = reader;
+    this.#socket = socket;
     reader.push(early);
+  }
+
+  #endRead(sinceMs: number): void {
+    if (this.#socket !== undefined) endTurnIfLong(this.#socket, sinceMs);
   }
 
   /** False if the socket is to wait. */
   #push(chunk: Uint8Array): boolean {
     if (this.#reader !== undefined) {
+      const sinceMs = performance.now();
       this.#reader.push(chunk);
+      this.#endRead(sinceMs);
       return true;
     }
     this.#early = new Uint8Array(Buffer.concat([this.#early, chunk]));

@@ -72,7 +72,7 @@ export class StreamConnection implements Connection {
       this.#ending ??= { cause: connectionLost(this.remote, where) };
       if (this.#timer === undefined) this.#expire(this.bufferedBytes);
     });
-    this.#intake.attach(reader);
+    this.#intake.attach(reader, this.#socket);
     this.#socket.resume();
   }
 

@@ -21,6 +21,7 @@ import {
   notInTime, requireRoom,
 } from './refusals.js';
 import { SocketListener } from './socket-listener.js';
+import { endTurnIfLong } from './turns.js';
 
 type Accept = (connection: Connection) => ConnectionHandler;
 
@@ -83,7 +84,9 @@ class WsConnection implements Connection {
     this.#socket.on('message', (data: Buffer, isBinary: boolean) => {
       if (this.#error !== undefined) return;
       if (isBinary) {
+        const sinceMs = performance.now();
         handler.onFrame(new Uint8Array(data.buffer, data.byteOffset, data.byteLength));
+        endTurnIfLong(this.#socket, sinceMs);
         return;
       }
       const message = `${this.remote} sent a text message, frames are binary`;

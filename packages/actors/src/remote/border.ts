@@ -13,6 +13,7 @@
  *   (`idHere`), also if it is a stand-in. The node finds its own stand-in by that id alone.
  * BORDER-5: a reference in a payload stays one. If its actor has ended before it crosses, it is of
  *   an actor that has ended, with the index 0.
+ * BORDER-6: a stand-in that a thread has made is taken care of before a reference to it crosses.
  */
 import { msgpackCodec } from '@ganglion/runtime';
 import type { Codec } from '@ganglion/runtime/contract';
@@ -29,6 +30,7 @@ import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
+import type { ReadyBlocks } from './ready-blocks.js';
 
 /** What references need of the rest. */
 export interface BorderParts {
@@ -37,6 +39,7 @@ export interface BorderParts {
   readonly node: number;
   /** URL of a folder; modules are named relative to it. */
   readonly root: string;
+  readonly ready: Pick<ReadyBlocks, 'isNew' | 'adopt'>;
   standInAt(low: number): StandIn | undefined;
   /** The stand-in of an actor, made if there is none. @param of its node, which may be this one */
   standInFor(actor: IdWords, behaviour: number, of?: Peer): IdWords;
@@ -76,6 +79,8 @@ export class Border {
   readonly #codec: Codec;
   /** The node whose references are being written or read. */
   #peer: Peer | undefined;
+  /** Blocks that the references being written name too early (BORDER-6). */
+  readonly #early: number[] = [];
 
   constructor(parts: BorderParts) {
     this.#parts = parts;
@@ -119,9 +124,20 @@ export class Border {
   }
 
   /** Fields or an encoded value for another node. What is given is not changed. */
-  leave(peer: Peer, { holdsRefs = false, refs }: Carried, given: Uint8Array): Crossing {
-    if (!holdsRefs && refs.length === 0) return { payload: given, rest: NOTHING };
+  leave(peer: Peer, carried: Carried, given: Uint8Array): Crossing {
+    if (carried.holdsRefs !== true && carried.refs.length === 0)
+      return { payload: given, rest: NOTHING };
+    const crossing = this.#cross(peer, carried, given);
+    if (this.#early.length === 0) return crossing;
+    // Not while it is written: their requests cross as well.
+    const kept = given.slice();
+    for (const index of this.#early.splice(0)) this.#parts.ready.adopt(index);
+    return this.#cross(peer, carried, kept);
+  }
+
+  #cross(peer: Peer, { holdsRefs = false, refs }: Carried, given: Uint8Array): Crossing {
     this.#peer = peer;
+    this.#early.length = 0;
     const payload = given.slice();
     if (holdsRefs) {
       const decoded = this.#parts.thread.codec.decode(payload);
@@ -214,6 +230,8 @@ export class Border {
     const peer = this.#peer as Peer;
     if (behaviour < 0) return { id: this.idHere({ low, high }), behaviour: -1 };
     const standIn = this.#parts.standInAt(low);
+    if (standIn === undefined && this.#parts.ready.isNew(indexOfId(low)))
+      this.#early.push(indexOfId(low));
     const key = standIn === undefined ? undefined : this.#parts.keyOf(standIn);
     const number = this.tell(peer, behaviour);
     if (standIn !== undefined && key !== undefined)

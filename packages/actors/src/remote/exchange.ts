@@ -5,7 +5,6 @@
  *
  * EXCHANGE-1 (CLUSTER-C5): a silent node fails the asks to its actors, new ones too, and keeps its
  *   other mail waiting. Only when it is gone have its actors ended, with the reason `nodeLost`.
- * EXCHANGE-2: a stand-in that a thread has made is taken care of before a reference to it crosses.
  */
 import type { ReturnCause } from '@ganglion/distribution';
 import { indexOfId } from '../actor-id.js';
@@ -35,6 +34,7 @@ import { OutgoingMail } from './outgoing.js';
 import type { Peer, StandIn } from './peer.js';
 import type { Parcel } from './pack.js';
 import { Peers } from './peers.js';
+import { ReadyBlocks } from './ready-blocks.js';
 import { Reception } from './reception.js';
 import type { ActorRequest } from './request.js';
 import { Requests } from './requests.js';
@@ -68,6 +68,7 @@ export class Exchange {
   readonly #handOns: HandOns;
   readonly #reception: Reception;
   readonly #destinations: Destinations;
+  readonly #ready: ReadyBlocks;
   readonly #looks: Looks;
   readonly #stalls: Stalls;
 
@@ -75,6 +76,8 @@ export class Exchange {
     const { thread, seat, blocks } = parts;
     this.#parts = parts;
     this.#thread = thread;
+    const look = (index: number): void => this.#look(index);
+    this.#ready = new ReadyBlocks(thread, look);
     this.#looks = new Looks(thread.timers, parts.wake);
     this.#stalls = new Stalls(parts);
     const peers = (this.#peers = new Peers(seat, () => this.#looks.request()));
@@ -85,7 +88,7 @@ export class Exchange {
     const cargo = new Cargo(thread, border, attachments);
     const mail = { thread, border, shapes, attachments, cargo };
     const letters = new Letters(mail);
-    const outgoing = (this.#outgoing = new OutgoingMail(mail, letters, () => this.#lookAtReady()));
+    const outgoing = (this.#outgoing = new OutgoingMail(mail, letters, look));
     const incoming = (this.#incoming = new IncomingMail(mail));
     const watches = (this.#watches = new Watches(thread, border, blocks));
     const bonds = (this.#bonds = new Bonds({ thread, border, standIns }));
@@ -124,7 +127,7 @@ export class Exchange {
   #makeBorder(): Border {
     const { thread, seat, root } = this.#parts;
     return new Border({
-      thread, root, node: seat.number,
+      thread, root, node: seat.number, ready: this.#ready,
       standInAt: (low) => this.#standIns.at(indexOfId(low)),
       standInFor: (...which) => this.#standInFor(...which),
       keyOf: (standIn) => this.clusterActors.keyOf(standIn),
@@ -141,7 +144,7 @@ export class Exchange {
       self: this.#peers.self,
       lease: (name) => this.#parts.seat.lease(name),
       peers: () => this.#peers.all,
-      awaited: (own) => this.#incoming.waitingFor(own),
+      awaited: () => this.#incoming.waiting(),
       watch: (actor) => this.#watches.begin(this.#peers.self, actor),
       unbind: (standIn, exit) => {
         this.#bonds.leave(standIn);
@@ -159,9 +162,7 @@ export class Exchange {
     const { mail } = this.#thread;
     for (const peer of this.#peers.all) peer.flush();
     for (const parcel of this.#peers.takeLooped()) this.#receive(this.#peers.self.id, parcel);
-    const answers = mail.takeInbox();
-    if (answers !== 0) this.#lookAtReady();
-    for (let slot = answers; slot !== 0;) {
+    for (let slot = mail.takeInbox(); slot !== 0;) {
       const next = mail.nextSlot(slot);
       this.#incoming.answer(slot);
       slot = next;
@@ -174,17 +175,8 @@ export class Exchange {
   }
 
   #ship(): boolean {
-    this.#lookAtReady();
+    this.#ready.step();
     return this.#outgoing.step(this.#standIns) && this.#peers.isPacking;
-  }
-
-  #lookAtReady(): void {
-    const { notices } = this.#thread.mail;
-    for (let index = notices.takeReady(); index !== 0;) {
-      const next = notices.nextReady(index);
-      if (notices.receive(index)) this.#look(index);
-      index = next;
-    }
   }
 
   /** True while something waits for room. */
@@ -197,6 +189,7 @@ export class Exchange {
   get isBusy(): boolean {
     const { isLooped } = this.#peers;
     if (isLooped || this.#looks.isDue || this.#thread.mail.runQueue.size > 0) return true;
+    if (this.#ready.waits) return true;
     return (this.#incoming.waits && this.#stalls.isShort) || this.#outgoing.isDue;
   }
 
@@ -224,7 +217,7 @@ export class Exchange {
 
   /** @throws what the seat throws if nobody can decide it */
   leave(): Promise<void> {
-    const hasMail = (): boolean =>
+    const hasMail = (): boolean => this.#ready.waits ||
       this.#outgoing.hasMail || this.#standIns.awaitWithMail || this.#handOns.areOpen;
     return this.clusterActors.leave(() =>
       drain(this.#thread, this.#peers, hasMail).then(() => this.#parts.seat.leave()));

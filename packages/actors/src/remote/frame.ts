@@ -126,7 +126,10 @@ export function frameBytes({ payload = NOTHING, rest = NOTHING }: Partial<Frame>
   return HEAD_BYTES + payload.length + rest.length;
 }
 
-/** Writes a frame, where there is room for it; what is not given is 0 or empty. */
+/**
+ * Writes a frame, where there is room for it; what is not given is 0 or empty. Frequent ones name
+ * their fields: to make and read an object that begins with a spread takes microseconds.
+ */
 export function writeFrame(view: DataView, at: number, kind: number, given: Partial<Frame>): void {
   const { payload = NOTHING, rest = NOTHING } = given;
   view.setInt32(at, kind, true);

@@ -94,12 +94,14 @@ export class IncomingMail {
     return this.#queues.size > 0;
   }
 
-  /** How many messages wait for room at an actor. */
-  waitingFor({ low, high }: IdWords): number {
-    let count = 0;
-    for (const { own, frames } of this.#queues.values())
-      if (own.low === low && own.high === high) count += frames;
-    return count;
+  /** How many messages wait for room, by the `idKey` of their actor. */
+  waiting(): ReadonlyMap<number, number> {
+    const counts = new Map<number, number>();
+    for (const { own, frames } of this.#queues.values()) {
+      const key = idKey(own.low, own.high);
+      counts.set(key, (counts.get(key) ?? 0) + frames);
+    }
+    return counts;
   }
 
   /**

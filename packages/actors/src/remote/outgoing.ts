@@ -5,6 +5,7 @@
  * OUTGOING-1: a stand-in's mail leaves in its order. While its actor is not known, has no room, or
  *   too much waits for its node, it stays in the mailbox, whose bound is the sender's.
  * OUTGOING-2: what cannot be sent, and an answer that cannot be taken, fail that message alone.
+ * OUTGOING-3: a signal to a stand-in, as that of a link, leaves before the mail that came after it.
  */
 import type { MessageShape } from '../behaviour-shape.js';
 import { ActorsError, textOf } from '../errors.js';
@@ -49,17 +50,19 @@ export class OutgoingMail {
   readonly #letters: Letters;
   readonly #attachments: Attachments;
   readonly #cargo: Cargo;
-  readonly #adopt: () => void;
+  readonly #look: (index: number) => void;
   /** Stand-ins whose mail waits (OUTGOING-1). */
   readonly #held = new Set<StandIn>();
   /** Messages that the present batch may still have, with the one in hand. */
   #left = 0;
 
-  /** @param adopt takes care of the stand-ins that threads have made (EXCHANGE-2) */
+  /** @param look handles the signals of a stand-in (OUTGOING-3) */
   constructor(
-    { thread, border, shapes, attachments, cargo }: MailParts, letters: Letters, adopt: () => void,
+    { thread, border, shapes, attachments, cargo }: MailParts,
+    letters: Letters,
+    look: (index: number) => void,
   ) {
-    this.#adopt = adopt;
+    this.#look = look;
     this.asks = new RemoteAsks(thread);
     this.#thread = thread;
     this.#border = border;
@@ -122,6 +125,7 @@ export class OutgoingMail {
     let bytes = 0;
     for (this.#left = BATCH.messages; this.#left > 0 && bytes < BATCH.bytes; this.#left--) {
       if (words[block + mailboxHead] === 0 && words[block + remoteStack] !== 0) mail.refill(block);
+      if (mail.notices.hasSignals(block)) this.#look(standIn.index);
       const slot = mail.take(block);
       if (slot === 0) break;
       bytes += payloadBytes(this.#thread, slot);
@@ -183,10 +187,8 @@ export class OutgoingMail {
     const leftMs = isAsk ? this.asks.admit(peer, slot) : 0;
     if (isAsk && leftMs === 0) return;
     const carried = message.isValue ? valueOf(header) : message;
-    if (carried.refs.length > 0 || (header & HOLDS_REFS) !== 0) this.#adopt();
     const { payload, rest, attachment } = this.#cargo.leave(peer, carried, slot);
     const detail = header & (MESSAGE_MASK | HOLDS_REFS);
-    // Named one by one: spreading them took a quarter of this thread's time.
     const { low, high } = actor;
     if (isAsk) {
       const number = this.asks.enter(standIn, slot);

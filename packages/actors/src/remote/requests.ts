@@ -66,16 +66,17 @@ export class Requests {
     const carried = shape.state === undefined
       ? { isValue: true, holdsRefs, refs: [] }
       : { isValue: false, refs: shape.state.refs };
-    const crossing = border.leave(peer, carried, bytes);
-    const request = this.#begin(standIn);
-    peer.send(FrameKind.spawn, { ...request, low: holdsRefs ? 1 : 0, ...crossing });
+    const { payload, rest } = border.leave(peer, carried, bytes);
+    const { number, detail } = this.#begin(standIn);
+    peer.send(FrameKind.spawn, { number, detail, low: holdsRefs ? 1 : 0, payload, rest });
     return undefined;
   }
 
   /** Asks the node for the actor that a text names, as a frame's kind says. */
   ask(standIn: StandIn, kind: number, text: string): void {
     const payload = new TextEncoder().encode(text);
-    standIn.peer.send(kind, { ...this.#begin(standIn), payload });
+    const { number, detail } = this.#begin(standIn);
+    standIn.peer.send(kind, { number, detail, payload });
   }
 
   #begin(standIn: StandIn): Pick<Frame, 'number' | 'detail'> {
@@ -120,9 +121,9 @@ export class Requests {
         : this.#find(frame, behaviour);
       if (found === undefined) this.#miss(peer, frame, 'noActor', 'no actor has the name');
       else {
-        const actor = this.#parts.border.idHere(found);
+        const { low, high } = this.#parts.border.idHere(found);
         const detail = frame.kind === FrameKind.spawn ? 1 : 0;
-        peer.send(FrameKind.found, { ...actor, number: frame.number, detail });
+        peer.send(FrameKind.found, { low, high, number: frame.number, detail });
       }
       return found;
     } catch (error) {

@@ -23,6 +23,7 @@ import type { Placement } from '../worker-threads.js';
 import { epochFields, epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Leases } from './leases.js';
+import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
 import { homeOf, SHARDS, shardOf } from './shard-map.js';
 
@@ -45,8 +46,8 @@ export interface ShardHolderParts {
   /** Every node that is known, this one included. */
   readonly peers: () => readonly Peer[];
   readonly self: Peer;
-  /** How many messages for an actor here wait for room. */
-  readonly awaited: (own: IdWords) => number;
+  /** As `IncomingMail.waiting`. */
+  readonly awaited: () => ReadonlyMap<number, number>;
 }
 
 interface Shard {
@@ -260,13 +261,15 @@ export class ShardHolder {
 
   /** The messages that wait for a shard's actors, and the actors that are in a turn. */
   #backlog({ actors }: Shard): number {
-    const { thread, awaited } = this.#parts;
+    const { thread } = this.#parts;
+    const awaited = this.#parts.awaited();
     let count = 0;
     for (const own of actors.values()) {
       // In this order: a worker marks an actor as scheduled before it gives credits back.
       const waiting = Math.max(0, waitingFor(thread, indexOfId(own.low)));
       const busy = thread.words[thread.blockOf(own.low) + scheduled];
-      if (thread.isAlive(own.low, own.high)) count += waiting + busy + awaited(own);
+      if (thread.isAlive(own.low, own.high))
+        count += waiting + busy + (awaited.get(idKey(own.low, own.high)) ?? 0);
     }
     return count;
   }

@@ -182,6 +182,24 @@ test('SHARD-3: an actor whose mail becomes less is waited for', async () => {
   expect(buried.get(key)).toBe(2);
 });
 
+test('SHARD-3: so is one whose mailbox stays full while less waits before it', async () => {
+  const [nodes, accounts] = await pair();
+  const [key = ''] = await keysOn(nodes, accounts, 2);
+  const account = accounts.of(key);
+  for (let n = 0; n < 5; n++) {
+    account.tell.wait();
+    for (let amount = 0; amount < 120; amount++) account.tell.add({ amount });
+    await nodes.settle();
+  }
+  nodes.system('b').leave();
+  for (let n = 0; n < 5; n++) {
+    await pass(nodes).then(() => nodes.system('a').time.run(3_000));
+    goOn();
+  }
+  await pass(nodes);
+  expect(buried.get(key)).toBe(601);
+});
+
 test('SHARD-3: an actor that does not come to rest is not waited for', async () => {
   const [nodes, accounts] = await pair();
   const [key = ''] = await keysOn(nodes, accounts, 2);

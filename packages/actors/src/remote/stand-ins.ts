@@ -72,8 +72,10 @@ export class StandIns {
   adopt(peer: Peer, { low, high }: IdWords): StandIn {
     const index = indexOfId(low);
     const behaviour = this.#thread.behaviourOf(low, high);
-    const unknown = { actor: undefined, isPaused: false, isMoving: false, exits: 0, lastExit: 0 };
-    const standIn = { low, high, index, peer, behaviour, ...unknown };
+    const standIn = {
+      low, high, index, peer, behaviour,
+      actor: undefined, isPaused: false, isMoving: false, exits: 0, lastExit: 0,
+    };
     this.#byIndex.set(index, standIn);
     return standIn;
   }

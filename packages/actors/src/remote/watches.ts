@@ -183,8 +183,9 @@ export class Watches {
   }
 
   #fieldsOf(own: IdWords, { reason, incarnation, hasRun }: ExitRecord): Partial<Frame> {
-    const actor = this.#border.idHere(own);
-    return { ...actor, number: incarnation, detail: reasonNumber(reason), fromLow: hasRun ? 0 : 1 };
+    const { low, high } = this.#border.idHere(own);
+    const detail = reasonNumber(reason);
+    return { low, high, number: incarnation, detail, fromLow: hasRun ? 0 : 1 };
   }
 
   #deputyOf(peer: Peer): IdWords {

@@ -1,0 +1,115 @@
+/** A burst of requests, which the control thread takes a part at a time. */
+import { expect, test } from 'vitest';
+import { actor } from '../behaviour.js';
+import type { ActorRef } from '../contract/ref.js';
+import { far, near, standIn, Total } from '../fixtures/near-node.js';
+import type { Near } from '../fixtures/near-node.js';
+import { ref, reply, u32 } from '../kinds.js';
+import { FrameKind } from './frame.js';
+import { LOOKS_MAX } from './ready-blocks.js';
+
+const Linker = actor(import.meta.url, 'Linker', {
+  state: {},
+  messages: { greet: { other: ref() } },
+  receive: {
+    greet: (self, { other }) => {
+      self.link(other);
+      other.as(Total).tell.add({ by: 1 });
+    },
+  },
+});
+
+/** Its start is a signal to its worker. */
+const Heir = actor(import.meta.url, 'Heir', {
+  init: () => 1,
+  messages: { get: reply(u32) },
+  receive: { get: (self, message) => message.reply(self.state) },
+});
+
+const node = (): Near => near({ behaviours: [Total, Linker, Heir], maxActors: 4 * LOOKS_MAX });
+
+function burst({ system }: Near, count: number): readonly ActorRef<typeof Total>[] {
+  return Array.from({ length: count }, (_, n) => system.actorOn('far', `t${n}`, Total));
+}
+
+/** One step of the control thread. */
+function stepControl({ system }: Near): void {
+  const [control] = system.ends.filter((end) =>
+    end.hasWork && !system.workers.some((worker) => worker === end));
+  control?.step();
+}
+
+function kindsOf({ link }: Near, ...kinds: readonly number[]): readonly number[] {
+  return link.sent.map(({ kind }) => kind).filter((kind) => kinds.includes(kind));
+}
+
+test('READY-1: a step sends a part of a burst, and the rest follows in order', async () => {
+  const here = node();
+  const names = burst(here, 3 * LOOKS_MAX).map((_, n) => `t${n}`);
+  stepControl(here);
+  expect(kindsOf(here, FrameKind.find)).toHaveLength(LOOKS_MAX);
+  await here.system.settle();
+  const asked = here.link.sent.filter(({ kind }) => kind === FrameKind.find);
+  expect(asked.map(({ payload }) => new TextDecoder().decode(payload))).toEqual(names);
+});
+
+test('BORDER-6: a reference that overtakes its request is taken care of first', async () => {
+  const here = node();
+  const known = await standIn(here, 7);
+  known.tell.add({ by: 1 });
+  const who = burst(here, 3 * LOOKS_MAX)[2 * LOOKS_MAX] as ActorRef; // there are more
+  known.tell.friend({ who });
+  stepControl(here);
+  const { find, unresolved, tell } = FrameKind;
+  expect(kindsOf(here, find)).toHaveLength(2 * LOOKS_MAX + 1);
+  expect(kindsOf(here, find, unresolved, tell).slice(-3)).toEqual([find, unresolved, tell]);
+});
+
+test('OUTGOING-3: a link leaves before the mail after it, also behind a burst', async () => {
+  const here = node();
+  const { system, link } = here;
+  const other = await standIn(here, 7);
+  const linker = system.spawn(0, Linker);
+  link.receive(FrameKind.pause, far(7));
+  other.tell.add({ by: 1 });
+  await system.settle();
+  link.receive(FrameKind.resume, far(7));
+  burst(here, 2 * LOOKS_MAX);
+  linker.tell.greet({ other });
+  system.step(0);
+  await system.settle();
+  expect(kindsOf(here, FrameKind.link, FrameKind.tell).at(-1)).toBe(FrameKind.tell);
+});
+
+test('READY-1: a block that has ended while it waited is left to its next owner', async () => {
+  const here = node();
+  const { system, link } = here;
+  const ended = await standIn(here, 7);
+  burst(here, 2 * LOOKS_MAX);
+  ended.tell.add({ by: 1 });
+  stepControl(here);
+  link.receive(FrameKind.end, far(7));
+  let heir = system.spawn(0, Heir);
+  while (heir.id.index !== ended.id.index) heir = system.spawn(0, Heir);
+  stepControl(here);
+  stepControl(here);
+  const answer = heir.ask.get();
+  await system.settle();
+  expect(await answer).toBe(1);
+});
+
+test('DRAIN-1: a node does not leave before it has looked at mail behind a burst', async () => {
+  const here = node();
+  const { system, link } = here;
+  const known = await standIn(here, 7);
+  burst(here, 3 * LOOKS_MAX);
+  known.tell.add({ by: 1 });
+  let told: readonly number[] | undefined;
+  link.leave = async () => void (told = kindsOf(here, FrameKind.tell));
+  void system.leave();
+  for (let steps = 0; steps < 10; steps++) {
+    stepControl(here);
+    await system.time.run(10);
+  }
+  expect(told).toEqual([FrameKind.tell]);
+});

@@ -155,3 +155,7 @@ test('a broadcast refuses what it would not wait for', () => {
   const { all } = counters(2);
   expect(() => all.broadcast((member) => member.ask.get())).toThrow('goes with gather');
 });
+
+test.each([[undefined], ['ab'], [[undefined]], [[{}]]])('%j is no group', (refs) => {
+  expect(() => group(refs as never)).toThrow('a group needs a list of references to actors');
+});

@@ -9,6 +9,7 @@
 import type { ActorRef } from './contract/ref.js';
 import { ActorsError, requireOptions } from './errors.js';
 import { MAX_PENDING_ASKS } from './limits.js';
+import { ActorRefObject } from './ref-object.js';
 
 /** How a group is asked. */
 export interface GatherOptions {
@@ -65,8 +66,10 @@ export interface ActorGroup<P> {
   treeReduce(merge: Merge<P>, options?: GatherOptions): Promise<ActorRef<P>>;
 }
 
-/** The members as one; a copy of the list is kept. */
+/** The members as one; a copy of the list is kept. @throws ActorsError ACTORS_OPTION_INVALID */
 export function group<P>(refs: readonly ActorRef<P>[]): ActorGroup<P> {
+  if (!areRefs(refs))
+    throw new ActorsError('ACTORS_OPTION_INVALID', 'a group needs a list of references to actors');
   const members = Object.freeze([...refs]);
   const gathered: ActorGroup<P>['gather'] = (ask, options) => gather(members, ask, options);
   return Object.freeze({
@@ -170,4 +173,8 @@ function resolveGatherOptions(options: GatherOptions): Required<GatherOptions> {
     'ACTORS_OPTION_INVALID',
     `atOnce is ${atOnce}; it must be an integer from 1 to ${MAX_PENDING_ASKS}`,
   );
+}
+
+function areRefs(given: unknown): boolean {
+  return Array.isArray(given) && given.every((ref) => ref instanceof ActorRefObject);
 }

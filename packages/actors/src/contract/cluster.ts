@@ -82,7 +82,7 @@ export interface ClusterSeat {
   refuse(from: string): void;
   /** Resolves when this node holds a lease that the cluster has once (CLUSTER-C6). */
   lease(name: string): Promise<Lease>;
-  /** Leaves the cluster for good. Rejects, and nothing has changed, if nobody can decide that. */
+  /** Leaves the cluster for good. Rejects if nobody can decide now; that may yet be done later. */
   leave(): Promise<void>;
   close(): Promise<void>;
 }

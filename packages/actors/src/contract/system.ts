@@ -253,7 +253,8 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    * Mail that was sent to them before gets there first, for as long as `askTimeoutMs`; mail for a
    * name that nobody has waits that long. What waits at its own actors does not go back to other
    * nodes.
-   * @throws ActorsError ACTORS_UNREACHABLE if nobody can decide that now; the system goes on then
+   * @throws ActorsError ACTORS_UNREACHABLE if nobody can decide that now; the system goes on then,
+   *   and fails if the cluster decides it later
    */
   leave(): Promise<void>;
   /**

@@ -119,3 +119,8 @@ it('a node that listens at a path cannot look for others by DNS', async () => {
   await expect(makePart(dns({ host: 'shop', port: 7 }), context))
     .rejects.toThrow('dns gives hosts and ports, and this node listens at unix:/run/a');
 });
+
+it('a node without options is refused in a sentence', () => {
+  expect(() => placeOf(undefined as never))
+    .toThrow('the options of a node are undefined, must be an object');
+});

@@ -16,6 +16,7 @@ import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { clusterKey } from './request.js';
 import type { Leases } from './leases.js';
+import type { ReadyBlocks } from './ready-blocks.js';
 import type { StandIns } from './stand-ins.js';
 import { Tenancy } from './tenancy.js';
 import type { Tenant } from './tenancy.js';
@@ -26,6 +27,7 @@ export interface ClusterNamesParts {
   readonly leases: Leases;
   readonly whereabouts: Whereabouts;
   readonly standIns: StandIns;
+  readonly ready: Pick<ReadyBlocks, 'isNew'>;
 }
 
 /** See the file's header. */
@@ -43,9 +45,10 @@ export class ClusterNames {
    * ACTORS_UNREACHABLE, ACTORS_OPTION_INVALID for an actor of another node
    */
   async register(name: string, actor: IdWords): Promise<void> {
-    const { thread, standIns } = this.#parts;
+    const { thread, standIns, ready } = this.#parts;
     if (!thread.isAlive(actor.low, actor.high)) throw endedError(name);
-    if (standIns.at(indexOfId(actor.low)) !== undefined) {
+    const index = indexOfId(actor.low);
+    if (standIns.at(index) !== undefined || ready.isNew(index)) {
       const text = `the name ${name} is for an actor of another node, which has to register it`;
       throw new ActorsError('ACTORS_OPTION_INVALID', text);
     }

@@ -2,6 +2,7 @@
 import type { SupervisorPlan } from '../protocol.js';
 import type { IdWords } from '../spawn.js';
 import { ClusterNames } from './cluster-names.js';
+import type { ClusterNamesParts } from './cluster-names.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Peer, StandIn } from './peer.js';
@@ -18,7 +19,7 @@ import type { WhereaboutsParts } from './whereabouts.js';
 
 /** What it needs of the exchange and the control thread. */
 export type ClusterWideParts =
-  WhereaboutsParts & SingletonTreeParts & Omit<SingletonParts, 'whereabouts'>;
+  WhereaboutsParts & SingletonTreeParts & Omit<SingletonParts & ClusterNamesParts, 'whereabouts'>;
 
 /** See the file's header. */
 export class ClusterWide {
@@ -27,6 +28,7 @@ export class ClusterWide {
   readonly #names: ClusterNames;
   /** Of the singletons and trees that this node is ready to run, by key. */
   readonly #tenancies = new Map<string, Tenancy>();
+  #isLeaving = false;
 
   constructor(parts: ClusterWideParts) {
     this.#parts = parts;
@@ -98,18 +100,21 @@ export class ClusterWide {
 
   /** See TENANCY-2. @throws what `decide` throws; the node goes on then */
   async leave(decide: () => Promise<void>): Promise<void> {
-    const tenancies = [...this.#tenancies.values(), ...this.#names.tenancies];
-    await Promise.all(tenancies.map((tenancy) => tenancy.leave()));
+    const names = this.#names.tenancies;
+    this.#isLeaving = true;
+    await Promise.all([...this.#tenancies.values(), ...names].map((tenancy) => tenancy.leave()));
     try {
       await decide();
     } catch (error) {
-      for (const tenancy of tenancies) tenancy.stay();
+      this.#isLeaving = false;
+      for (const tenancy of [...this.#tenancies.values(), ...names]) tenancy.stay();
       throw error;
     }
   }
 
   #keep(key: string, tenancy: Tenancy): void {
     this.#tenancies.set(key, tenancy);
-    void tenancy.contend();
+    // Its request may have waited behind a burst (READY-1).
+    void (this.#isLeaving ? tenancy.leave() : tenancy.contend());
   }
 }

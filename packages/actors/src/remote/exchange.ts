@@ -140,6 +140,7 @@ export class Exchange {
       ...this.#parts,
       border: this.#border,
       standIns: this.#standIns,
+      ready: this.#ready,
       requests: this.#requests,
       self: this.#peers.self,
       lease: (name) => this.#parts.seat.lease(name),
@@ -162,7 +163,10 @@ export class Exchange {
     const { mail } = this.#thread;
     for (const peer of this.#peers.all) peer.flush();
     for (const parcel of this.#peers.takeLooped()) this.#receive(this.#peers.self.id, parcel);
-    for (let slot = mail.takeInbox(); slot !== 0;) {
+    const answers = mail.takeInbox();
+    // A link that was made before an answer leaves before it, unless it is behind a burst.
+    if (answers !== 0) this.#ready.step();
+    for (let slot = answers; slot !== 0;) {
       const next = mail.nextSlot(slot);
       this.#incoming.answer(slot);
       slot = next;

@@ -1,7 +1,8 @@
 /** A burst of requests, which the control thread takes a part at a time. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
+import { textOf } from '../errors.js';
 import { far, near, standIn, Total } from '../fixtures/near-node.js';
 import type { Near } from '../fixtures/near-node.js';
 import { ref, reply, u32 } from '../kinds.js';
@@ -9,9 +10,13 @@ import { FrameKind } from './frame.js';
 import { LOOKS_MAX } from './ready-blocks.js';
 
 const Linker = actor(import.meta.url, 'Linker', {
-  state: {},
-  messages: { greet: { other: ref() } },
+  state: { friend: ref() },
+  messages: { greet: { other: ref() }, confirm: reply(u32) },
   receive: {
+    confirm: (self, message) => {
+      if (self.state.friend) self.link(self.state.friend);
+      message.reply(1);
+    },
     greet: (self, { other }) => {
       self.link(other);
       other.as(Total).tell.add({ by: 1 });
@@ -112,4 +117,52 @@ test('DRAIN-1: a node does not leave before it has looked at mail behind a burst
     await system.time.run(10);
   }
   expect(told).toEqual([FrameKind.tell]);
+});
+
+test('a link leaves before the answer that was given after it', async () => {
+  const here = node();
+  const { system, link } = here;
+  const linker = system.spawn(0, Linker, { friend: await standIn(here, 7) });
+  await system.settle();
+  const own = { low: linker.id.index, high: link.number << 16 };
+  link.receive(FrameKind.ask, { ...own, number: 1, detail: 1, fromLow: 1_000 });
+  system.step(0);
+  await system.settle();
+  expect(kindsOf(here, FrameKind.link, FrameKind.reply)).toEqual([FrameKind.link, FrameKind.reply]);
+});
+
+test('an actor of another node gets no name here, also behind a burst', async () => {
+  const here = node();
+  const { system } = here;
+  burst(here, 2 * LOOKS_MAX);
+  const refusal = system.registerInCluster('x', system.spawnOn('far', Total)).catch(textOf);
+  await system.settle();
+  await system.time.run(6_000);
+  await system.settle();
+  expect(await refusal).toContain('is for an actor of another node');
+});
+
+test('TENANCY-2: a singleton behind a burst does not start on a node that leaves', async () => {
+  const here = node();
+  const { system, link } = here;
+  const take = vi.fn<typeof link.lease>(async () => ({
+    name: '', epoch: 1, isHeld: () => true, validForMs: () => 60_000,
+    release: async () => undefined,
+  }));
+  link.lease = take;
+  let refuse: ((error: Error) => void) | undefined;
+  link.leave = () => new Promise((_, reject) => void (refuse = reject));
+  burst(here, 2 * LOOKS_MAX);
+  const single = system.singleton('single', Total);
+  const left = system.leave().catch(textOf);
+  await system.settle();
+  await system.time.run(10);
+  await system.settle();
+  expect(take).not.toHaveBeenCalled();
+  refuse?.(new Error('nobody can decide'));
+  const answer = single.ask.get();
+  await system.time.run(10);
+  await system.settle();
+  expect(await left).toContain('nobody can decide');
+  expect(await answer).toBe(0);
 });

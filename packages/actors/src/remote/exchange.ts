@@ -323,6 +323,7 @@ export class Exchange {
     this.#destinations.forget(standIn);
     this.#requests.forget(standIn);
     this.#handOns.ended(standIn, exit);
+    this.#ready.forget(standIn.index);
     this.#standIns.ended(standIn, exit);
   }
 

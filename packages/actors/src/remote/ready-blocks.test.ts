@@ -6,6 +6,8 @@ import { textOf } from '../errors.js';
 import { far, near, standIn, Total } from '../fixtures/near-node.js';
 import type { Near } from '../fixtures/near-node.js';
 import { ref, reply, u32 } from '../kinds.js';
+import { ActorBlock } from '../layouts.js';
+import { FIRST_WORKER_THREAD } from '../phases.js';
 import { FrameKind } from './frame.js';
 import { LOOKS_MAX } from './ready-blocks.js';
 
@@ -165,4 +167,35 @@ test('TENANCY-2: a singleton behind a burst does not start on a node that leaves
   await system.settle();
   expect(await left).toContain('nobody can decide');
   expect(await answer).toBe(0);
+});
+
+test('READY-2: a new stand-in has not the place of the one before it in its block', async () => {
+  const here = node();
+  const { system, link } = here;
+  const ended = await standIn(here, 7);
+  ended.tell.add({ by: 1 });
+  link.receive(FrameKind.end, far(7));
+  const names: string[] = [];
+  do names.push(`t${names.length}`);
+  while (system.actorOn('far', names.at(-1) ?? '', Total).id.index !== ended.id.index);
+  await system.settle();
+  const asked = link.sent.filter(({ kind }) => kind === FrameKind.find);
+  expect(names.length).toBeGreaterThan(1);
+  expect(asked.map(({ payload }) => new TextDecoder().decode(payload))).toEqual(names);
+});
+
+test('BORDER-6: also a stand-in whose block is still in the stack of a worker', async () => {
+  const here = node();
+  const { system, link } = here;
+  const { words, mail } = system.main;
+  const known = await standIn(here, 7);
+  const next = system.spawn(0, Total).id.index + 1;
+  const mark = system.main.blockOf(next) + ActorBlock.word.ready;
+  words[mark] = mail.notices.pusher + FIRST_WORKER_THREAD;
+  const who = system.actorOn('far', 'late', Total);
+  expect(who.id.index).toBe(next);
+  known.tell.friend({ who });
+  await system.settle();
+  const { find, unresolved, tell } = FrameKind;
+  expect(link.sent.slice(-3).map(({ kind }) => kind)).toEqual([find, unresolved, tell]);
 });

@@ -4,6 +4,8 @@
  *
  * READY-1 (ACTORS-T1): a step looks at LOOKS_MAX of them, the oldest first, so that heartbeats go
  *   on in a burst. Their marks are cleared at once: none that waits here is in doubt (SENDING-1).
+ * READY-2: a stand-in that ends gives up its place. The next in its block would come before those
+ *   that it refers to, and a chain of such would be adopted by recursion.
  */
 import { ActorBlock } from '../layouts.js';
 import { Signal } from '../phases.js';
@@ -49,10 +51,18 @@ export class ReadyBlocks {
   /** Looks at a new one now, after all before it: it may refer to those. */
   adopt(index: number): void {
     this.#take();
+    // The actor before it in its block may have left that in the stack of a worker.
+    if (!this.#waiting.has(index) && this.isNew(index)) return this.#look(index);
     for (const earlier of this.#waiting) {
       if (!this.isNew(index)) return;
       this.#lookAt(earlier);
     }
+  }
+
+  /** Before the block of a stand-in is given back (READY-2). */
+  forget(index: number): void {
+    this.#take();
+    this.#waiting.delete(index);
   }
 
   #take(): void {

@@ -6,7 +6,7 @@ import { sharedSecret } from './security.js';
 import { tcpTransport } from './stream.js';
 import { wsTransport } from './ws.js';
 
-const FRAMES = 24;
+const FRAMES = 250;
 const security = sharedSecret('a secret of enough bytes for a test');
 
 it.each([
@@ -21,7 +21,7 @@ it.each([
   const listener = await transport.listen(`${scheme}://127.0.0.1:0`, () => ({
     onFrame: ([first]) => {
       firsts.push(first);
-      nowMs += 100;
+      nowMs += 1;
     },
     onClose: () => undefined,
   }));
@@ -30,7 +30,7 @@ it.each([
     onFrame: () => undefined, onClose: () => undefined,
   });
   const sent = Array.from({ length: FRAMES }, (_each, n) => n);
-  for (const n of sent) connection.send(new Uint8Array(32_768).fill(n));
+  for (const n of sent) connection.send(new Uint8Array(2_048).fill(n));
   connection.close();
   let most = 0;
   while (firsts.length < FRAMES) {
@@ -39,6 +39,6 @@ it.each([
     most = Math.max(most, firsts.length - before);
   }
   expect(firsts).toEqual(sent);
-  // A read has 64 KiB, and may complete a frame that the one before began.
-  expect(most).toBeLessThanOrEqual(4);
+  // A read has 64 KiB; a stream may have one more in its buffer.
+  expect(most).toBeLessThanOrEqual(66);
 });

@@ -84,15 +84,17 @@ class WsConnection implements Connection {
     this.#socket.on('message', (data: Buffer, isBinary: boolean) => {
       if (this.#error !== undefined) return;
       if (isBinary) {
-        const sinceMs = performance.now();
         handler.onFrame(new Uint8Array(data.buffer, data.byteOffset, data.byteLength));
-        endTurnIfLong(this.#socket, sinceMs);
         return;
       }
       const message = `${this.remote} sent a text message, frames are binary`;
       this.#error = new RuntimeError('RUNTIME_FRAME_MALFORMED', message);
       this.#socket.close(CLOSE.unsupported);
     });
+    // Around the listener of ws, which tells of all messages of a read.
+    let sinceMs = 0;
+    this.#stream()?.prependListener('data', () => void (sinceMs = performance.now()))
+      .on('data', () => endTurnIfLong(this.#socket, sinceMs));
     this.#socket.on('close', (code: number) => handler.onClose(this.#cause(code)));
   }
 

@@ -76,12 +76,12 @@ export class Exchange {
     const { thread, seat, blocks } = parts;
     this.#parts = parts;
     this.#thread = thread;
-    const look = (index: number): void => this.#look(index);
-    this.#ready = new ReadyBlocks(thread, look);
     this.#looks = new Looks(thread.timers, parts.wake);
     this.#stalls = new Stalls(parts);
     const peers = (this.#peers = new Peers(seat, () => this.#looks.request()));
     const standIns = (this.#standIns = new StandIns(thread));
+    const look = (index: number): void => this.#look(index);
+    const ready = (this.#ready = new ReadyBlocks(thread, standIns, look));
     const border = (this.#border = this.#makeBorder());
     const shapes = (this.#shapes = new Shapes(thread.directory));
     const attachments = new Attachments(thread);
@@ -90,7 +90,7 @@ export class Exchange {
     const letters = new Letters(mail);
     const outgoing = (this.#outgoing = new OutgoingMail(mail, letters, look));
     const incoming = (this.#incoming = new IncomingMail(mail));
-    const watches = (this.#watches = new Watches(thread, border, blocks));
+    const watches = (this.#watches = new Watches(thread, border, blocks, ready));
     const bonds = (this.#bonds = new Bonds({ thread, border, standIns }));
     const lives = {
       found: (standIn: StandIn, actor: IdWords) => this.#found(standIn, actor),
@@ -164,8 +164,7 @@ export class Exchange {
     for (const peer of this.#peers.all) peer.flush();
     for (const parcel of this.#peers.takeLooped()) this.#receive(this.#peers.self.id, parcel);
     const answers = mail.takeInbox();
-    // A link that was made before an answer leaves before it, unless it is behind a burst.
-    if (answers !== 0) this.#ready.step();
+    if (answers !== 0) this.#ready.tellLinks();
     for (let slot = answers; slot !== 0;) {
       const next = mail.nextSlot(slot);
       this.#incoming.answer(slot);

@@ -13,11 +13,15 @@ import { LOOKS_MAX } from './ready-blocks.js';
 
 const Linker = actor(import.meta.url, 'Linker', {
   state: { friend: ref() },
-  messages: { greet: { other: ref() }, confirm: reply(u32) },
+  messages: { greet: { other: ref() }, confirm: reply(u32), part: {} },
   receive: {
     confirm: (self, message) => {
       if (self.state.friend) self.link(self.state.friend);
       message.reply(1);
+    },
+    part: (self) => {
+      if (self.state.friend) self.unlink(self.state.friend);
+      throw new Error('after the unlink');
     },
     greet: (self, { other }) => {
       self.link(other);
@@ -121,16 +125,36 @@ test('DRAIN-1: a node does not leave before it has looked at mail behind a burst
   expect(told).toEqual([FrameKind.tell]);
 });
 
-test('a link leaves before the answer that was given after it', async () => {
+test('READY-3: a link leaves before the answer that was given after it', async () => {
   const here = node();
   const { system, link } = here;
   const linker = system.spawn(0, Linker, { friend: await standIn(here, 7) });
   await system.settle();
   const own = { low: linker.id.index, high: link.number << 16 };
+  burst(here, 3 * LOOKS_MAX);
   link.receive(FrameKind.ask, { ...own, number: 1, detail: 1, fromLow: 1_000 });
   system.step(0);
   await system.settle();
   expect(kindsOf(here, FrameKind.link, FrameKind.reply)).toEqual([FrameKind.link, FrameKind.reply]);
+});
+
+test('READY-3: an unlink leaves before the end of its actor, which would break it', async () => {
+  const here = node();
+  const { system, link } = here;
+  const linker = system.spawn(0, Linker, { friend: await standIn(here, 7) });
+  const earlier = system.spawn(0, Total);
+  for (const { id } of [linker, earlier])
+    link.receive(FrameKind.watch, { low: id.index, high: link.number << 16 });
+  void linker.ask.confirm();
+  await system.settle();
+  // Its end makes the deputy ready before the stand-in.
+  system.exit(earlier, 'killed');
+  system.step(0);
+  linker.tell.part();
+  system.step(0);
+  await system.settle();
+  expect(kindsOf(here, FrameKind.unlink, FrameKind.end).at(-1)).toBe(FrameKind.end);
+  expect(kindsOf(here, FrameKind.unlink)).toHaveLength(1);
 });
 
 test('an actor of another node gets no name here, also behind a burst', async () => {

@@ -6,10 +6,13 @@
  *   on in a burst. Their marks are cleared at once: none that waits here is in doubt (SENDING-1).
  * READY-2: a stand-in that ends gives up its place. The next in its block would come before those
  *   that it refers to, and a chain of such would be adopted by recursion.
+ * READY-3: what an actor has done to its links is told before its answer and its end. An end that
+ *   came before an unlink would take the other actor with it.
  */
 import { ActorBlock } from '../layouts.js';
-import { Signal } from '../phases.js';
+import { RELATED, Signal } from '../phases.js';
 import type { ActorThread } from '../thread.js';
+import type { StandIns } from './stand-ins.js';
 
 const { owner, signals } = ActorBlock.word;
 /** Some milliseconds, if each is a request. */
@@ -18,11 +21,15 @@ export const LOOKS_MAX = 256;
 /** See the file's header. */
 export class ReadyBlocks {
   readonly #thread: ActorThread;
+  readonly #standIns: StandIns;
   readonly #look: (index: number) => void;
   readonly #waiting = new Set<number>();
+  /** Those of them that are stand-ins whose relations have changed. */
+  readonly #related = new Set<number>();
 
-  constructor(thread: ActorThread, look: (index: number) => void) {
+  constructor(thread: ActorThread, standIns: StandIns, look: (index: number) => void) {
     this.#thread = thread;
+    this.#standIns = standIns;
     this.#look = look;
   }
 
@@ -41,11 +48,15 @@ export class ReadyBlocks {
     }
   }
 
+  /** See READY-3. */
+  tellLinks(): void {
+    this.#take();
+    for (const index of this.#related) this.#lookAt(index);
+  }
+
   /** True for a stand-in that a thread has made, until it is looked at. */
   isNew(index: number): boolean {
-    if (!this.#isOwn(index)) return false;
-    const { words } = this.#thread;
-    return (Atomics.load(words, this.#thread.blockOf(index) + signals) & Signal.start) !== 0;
+    return this.#isOwn(index) && this.#hasSignal(index, Signal.start);
   }
 
   /** Looks at a new one now, after all before it: it may refer to those. */
@@ -62,22 +73,37 @@ export class ReadyBlocks {
   /** Before the block of a stand-in is given back (READY-2). */
   forget(index: number): void {
     this.#take();
-    this.#waiting.delete(index);
+    this.#remove(index);
   }
 
   #take(): void {
     const { notices } = this.#thread.mail;
     for (let index = notices.takeReady(); index !== 0;) {
       const next = notices.nextReady(index);
-      if (notices.receive(index)) this.#waiting.add(index);
+      if (notices.receive(index)) this.#add(index);
       index = next;
     }
   }
 
-  #lookAt(index: number): void {
+  #add(index: number): void {
+    this.#waiting.add(index);
+    if (this.#hasSignal(index, RELATED) && this.#standIns.at(index) !== undefined)
+      this.#related.add(index);
+  }
+
+  #remove(index: number): void {
     this.#waiting.delete(index);
+    this.#related.delete(index);
+  }
+
+  #lookAt(index: number): void {
+    this.#remove(index);
     // It may have ended while it waited, and left its block to an actor of a worker.
     if (this.#isOwn(index)) this.#look(index);
+  }
+
+  #hasSignal(index: number, bits: number): boolean {
+    return (Atomics.load(this.#thread.words, this.#thread.blockOf(index) + signals) & bits) !== 0;
   }
 
   #isOwn(index: number): boolean {

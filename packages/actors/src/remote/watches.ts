@@ -18,6 +18,7 @@ import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
+import type { ReadyBlocks } from './ready-blocks.js';
 import { ifRoom } from './stand-ins.js';
 
 /** A search for a free monitor reads them all. */
@@ -49,15 +50,17 @@ export class Watches {
   readonly #thread: ActorThread;
   readonly #border: Border;
   readonly #blocks: DeputyBlocks;
+  readonly #ready: ReadyBlocks;
   readonly #watched = new Map<number, Watched>();
   /** By the index of its deputy. */
   readonly #peers = new Map<number, Peer>();
   readonly #unrecorded: Unrecorded[] = [];
 
-  constructor(thread: ActorThread, border: Border, blocks: DeputyBlocks) {
+  constructor(thread: ActorThread, border: Border, blocks: DeputyBlocks, ready: ReadyBlocks) {
     this.#thread = thread;
     this.#border = border;
     this.#blocks = blocks;
+    this.#ready = ready;
   }
 
   /** A node has a stand-in for an actor. */
@@ -179,6 +182,7 @@ export class Watches {
     const peers = this.#watched.get(key)?.peers;
     peers?.delete(peer);
     if (peers?.size === 0) this.#watched.delete(key);
+    this.#ready.tellLinks();
     peer.send(FrameKind.end, this.#fieldsOf(own, exit));
   }
 

@@ -417,3 +417,17 @@ test('INCOMING-1: a node that sends on is told of the pause at each multiple', (
     link.receive(FrameKind.tell, { low, high: 1 << 16, payload: new Uint8Array(4) });
   expect(link.sent.map(({ kind }) => kind)).toEqual([FrameKind.pause, FrameKind.pause]);
 });
+
+test('a further stand-in for an actor that has no room waits with the first', async () => {
+  const node = near();
+  const { link, system } = node;
+  const tells = (): number => link.sent.filter(({ kind }) => kind === FrameKind.tell).length;
+  await standIn(node, 7);
+  link.receive(FrameKind.pause, far(7));
+  (await standIn(node, 7)).tell.add({ by: 1 });
+  await system.settle();
+  expect(tells()).toBe(0);
+  link.receive(FrameKind.resume, far(7));
+  await system.settle();
+  expect(tells()).toBe(1);
+});

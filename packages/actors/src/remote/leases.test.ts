@@ -49,3 +49,10 @@ test('CLUSTER-C6: a process that stands still in a look runs nothing longer for 
   await leases.take('1000', () => undefined);
   expect(fenceMs()).toBe(1_000);
 });
+
+test('CLUSTER-C6: a new lease that lasts longer does not put off the fence of others', async () => {
+  const { leases, fenceMs } = holder();
+  await leases.take('1000', () => undefined);
+  await leases.take('9000', () => undefined);
+  expect(fenceMs()).toBe(1_000);
+});

@@ -12,3 +12,13 @@ it('a read is repeated ever more seldom, at once for another leader, until it is
   reads.confirm(read, 1, 0);
   expect(repeats('c', 10)).toEqual([]);
 });
+
+it('a read that is confirmed resolves only when its index is applied', () => {
+  const reads = new Reads(0, 2);
+  const resolved: number[] = [];
+  for (const index of [5, 4])
+    reads.confirm(reads.add(() => void resolved.push(index), () => undefined), index, 4);
+  expect(resolved).toEqual([4]);
+  reads.settle(5);
+  expect([resolved, reads.size]).toEqual([[4, 5], 0]);
+});

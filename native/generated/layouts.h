@@ -40,9 +40,10 @@ struct ActorBlock {
   std::int32_t idHigh;
   std::int32_t incarnation;
   std::int32_t phase;
-  std::int32_t handNext;
+  std::int32_t ring;
+  std::uint8_t heap[64];
 };
-static_assert(sizeof(ActorBlock) == 128);
+static_assert(sizeof(ActorBlock) == 192);
 static_assert(offsetof(ActorBlock, mailboxHead) == 0);
 static_assert(offsetof(ActorBlock, mailboxTail) == 4);
 static_assert(offsetof(ActorBlock, localDebt) == 8);
@@ -74,7 +75,8 @@ static_assert(offsetof(ActorBlock, idLow) == 108);
 static_assert(offsetof(ActorBlock, idHigh) == 112);
 static_assert(offsetof(ActorBlock, incarnation) == 116);
 static_assert(offsetof(ActorBlock, phase) == 120);
-static_assert(offsetof(ActorBlock, handNext) == 124);
+static_assert(offsetof(ActorBlock, ring) == 124);
+static_assert(offsetof(ActorBlock, heap) == 128);
 
 struct ActorRelations {
   std::int32_t ends;

@@ -42,6 +42,7 @@ export function settleDoubt(thread: ActorThread, doubt: Doubt): boolean {
   const { actor, slot } = doubt;
   const { words, mail } = thread;
   const block = mail.blocks + actor * BLOCK_WORDS;
+  mail.ring.drain();
   // Not queued: its sender has ended in the midst of it, and may have sent a later one since.
   if (slot !== 0 && isDropped(thread, block, doubt))
     refuseRequest(thread, slot, 'ACTORS_EXITED', 'was not sent to the end', 'workerLost');

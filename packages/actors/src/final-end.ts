@@ -27,11 +27,12 @@ export type FinalEnd = (index: number, reason: ExitReason, error: unknown, exit?
 
 /** One thread's. A closure, so that the memory is a constant of its code. See BlockRoutines. */
 export function createFinalEnd(thread: ActorThread): FinalEnd {
-  const { words, mail: { blocks, posts }, memory: { indices }, programs } = thread;
+  const { words, mail: { blocks, posts, ring }, memory: { indices }, programs } = thread;
   return (index, reason, error, exit = 0) => {
     const block = blocks + index * BLOCK_WORDS;
     const low = words[block + ID_LOW];
     const high = words[block + ID_HIGH];
+    ring.exclude(block);
     const next = posts.retire(index);
     if (next < 0) {
       clearAway(thread, { low, high }, exit, failureText(reason, error));

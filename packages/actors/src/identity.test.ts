@@ -84,9 +84,9 @@ test('ACTORS-I3: the 4,096 blocks of supervisors are apart from maxActors', () =
 test('ACTORS-S4: the heap is page-aligned, an actor 64 bytes, scratch 16', async () => {
   const system = steppedSystem({ behaviours: [Sink], workers: 1 });
   const { sections } = system.memory.region.plan;
-  expect(sections.actorHeaps.offset % 4_096).toBe(0);
+  expect(sections.actors.offset % 4_096).toBe(0);
   expect(sections.blocks.offset % 4_096).toBe(0);
-  expect([ACTOR_HEAP_SIZE, sections.actorHeaps.elementBytes]).toEqual([64, 64]);
+  expect([ACTOR_HEAP_SIZE, ActorBlock.size - ActorBlock.offset.heap]).toEqual([64, 64]);
   expect(sections.scratch.offset % 16).toBe(0);
   const refs = Array.from({ length: 10 }, () => system.spawn(0, Sink, {}));
   await system.settle();
@@ -118,7 +118,7 @@ test('ACTORS-S4: larger states come in size classes up to 64 KiB, and go back', 
   const behaviours = sizes.map(sized);
   const system = steppedSystem({ behaviours, workers: 1 });
   const { words, plan } = system.memory.region;
-  const { offset, count, elementBytes } = plan.sections.actorHeaps;
+  const { offset, count, elementBytes } = plan.sections.actors;
   const used = (): number => system.memory.blocks.ownedSegments();
   const refs = behaviours.map((behaviour, n) => {
     const last = `f${(sizes[n] ?? 0) / 4 - 1}`;

@@ -28,7 +28,7 @@ describe('layouts', () => {
     const { fields, offset } = ActorBlock;
     for (const [name, field] of Object.entries(fields)) {
       const line = Math.floor(offset[name as keyof typeof offset] / LINE);
-      expect([name, line]).toEqual([name, field === 'i32' ? 1 : 0]);
+      expect([name, line]).toEqual([name, name === 'heap' ? 2 : Number(field === 'i32')]);
     }
   });
 

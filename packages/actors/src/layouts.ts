@@ -9,6 +9,7 @@
  */
 import { struct } from '@ganglion/runtime/layout';
 import type { Struct } from '@ganglion/runtime/layout';
+import { ACTOR_HEAP_SIZE } from './limits.js';
 
 /** SPEC Message: 64-byte header and 256 inline bytes. The id is {node, thread, sequence}. */
 export const MessageSlot = struct(320, {
@@ -73,10 +74,10 @@ export const RdmaPayload = struct(32, {
 });
 
 /**
- * An actor. First line: the owner's. Second line: everybody's. Zero is the initial value of every
- * word.
+ * An actor. First line: the owner's. Second line: everybody's. Third line: its heap, so that a core
+ * which reads the second does not fetch the next actor's first. Every word is zero at first.
  */
-export const ActorBlock = struct(128, {
+export const ActorBlock = struct(192, {
   mailboxHead: 'u32',
   mailboxTail: 'u32',
   /** Credits used of the owner's end; may be negative until it is given back (ACTORS-O4). */
@@ -127,8 +128,10 @@ export const ActorBlock = struct(128, {
   idHigh: 'i32',
   incarnation: 'i32',
   phase: 'i32',
-  /** Link of the stack of actors that are handed over. */
-  handNext: 'i32',
+  /** The worker whose mail ring has admitted it, which is its owner; or 0 (RING-1). */
+  ring: 'i32',
+
+  heap: ['u8', ACTOR_HEAP_SIZE],
 });
 
 /** The 64 bytes of an actor that stands for one of another node. */

@@ -28,14 +28,15 @@ export function settleDebts(thread: ActorThread, index: number, block: number): 
   return true;
 }
 
-/** Messages that wait for an actor, as any thread sees them. A hand-off may be counted twice. */
+/** Messages that wait for an actor, as any thread sees them. One on its way may count twice. */
 export function waitingFor({ words, mail }: ActorThread, index: number): number {
   const block = mail.blocks + index * BLOCK_WORDS;
   const owner = mail.threads + Atomics.load(words, block + word.owner) * THREAD_WORDS;
   // First: it has a credit, or its turn, before it is none any more.
   const isHandedOff = indexOfId(Atomics.load(words, owner + ThreadBlock.word.handoffLow)) === index;
+  const inRing = mail.ring.countFor(index);
   const debt = Atomics.load(words, block + word.remoteDebt) + words[block + plain.localDebt];
-  return Number(isHandedOff) + debt;
+  return Number(isHandedOff) + inRing + debt;
 }
 
 /** True while a living thread sends to the actor (SENDING-1). */

@@ -1,141 +1,27 @@
 /**
- * Mail and notices between threads under every interleaving (ACTORS-P1): the shipped Mailboxes,
- * Notices, Lives and Scheduler run over instrumented words. Slots are dealt out beforehand, so that
- * the schedules are the mailboxes' own; the pool has explorations of its own.
+ * Mail and notices between threads under every interleaving (ACTORS-P1).
  * @module-tag long
  */
-import {
-  createIndexQueue,
-  createReturnStacks,
-  INDEX_NONE,
-  indexQueueCapacity,
-  indexQueueWords,
-  SlotList,
-  STACK_CLOSED,
-} from '@ganglion/memory';
+import { createReturnStacks, STACK_CLOSED } from '@ganglion/memory';
 import { explore } from '@ganglion/memory/testing';
 import type { Outcome, Scenario, ThreadContext } from '@ganglion/memory/testing';
 import { describe, expect, it } from 'vitest';
 import { idLow } from './actor-id.js';
 import type { AnyBehaviour } from './contract.js';
-import { fieldsTeller } from './generated/senders.js';
-import { viewClass } from './generated/views.js';
-import { i32 } from './kinds.js';
-import { ActorBlock, MessageSlot, SystemBlock, ThreadBlock } from './layouts.js';
-import { INLINE_BYTES } from './limits.js';
-import { Mailboxes } from './mailbox.js';
-import { SystemMemory } from './memory.js';
-import type { ThreadHeap } from './memory.js';
-import { layoutFields } from './message-layout.js';
 import {
-  CONTROL_THREAD,
-  FIRST_WORKER_THREAD,
-  MAIN_THREAD,
-  Phase,
-  Report,
-  Signal,
-} from './phases.js';
-import { schedulingDefaults } from './options.js';
-import { Relations } from './relations.js';
+  ACTOR, BLOCK, HIGH, linkOf, LOW, mayEnd, mayRace, memoryOver, mend, OTHER, OWNER, plan,
+  send, setup, SLOTS_EACH, threadAt, WORD_COUNT, workerOver,
+} from './fixtures/explored-mail.js';
+import type { Worker } from './fixtures/explored-mail.js';
+import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { Mailboxes } from './mailbox.js';
+import { CONTROL_THREAD, MAIN_THREAD, Phase, Report, Signal } from './phases.js';
 import { Sleeper } from './sleeper.js';
-import { NewBlocks } from './new-blocks.js';
 import { compileSpawn } from './spawn.js';
-import type { IdWords } from './spawn.js';
-import { ActorThread } from './thread.js';
-import { lookAfter } from './worker/look-after.js';
-import { Scheduler } from './worker/scheduler.js';
+import type { ActorThread } from './thread.js';
 
-const SIZES = {
-  workers: 2,
-  maxActors: 4,
-  slots: 64,
-  heapMiB: 1,
-  mailboxCapacity: 8,
-  node: 1,
-  names: 1,
-  timers: 1,
-  relations: 2,
-  generations: 100,
-};
-const REAL = new SystemMemory(SIZES);
-const { plan } = REAL.region;
-const WORD_COUNT = plan.sizeBytes / 4;
 const { plain, word } = ActorBlock;
-const PAYLOAD = MessageSlot.offset.inline / 4;
-const ACTOR = 1;
-const LOW = idLow(ACTOR, 0);
-const HIGH = SIZES.node << 16;
-const BLOCK = plan.sections.actors.word + (ACTOR * ActorBlock.size) / 4;
-const HEAP_WORDS = plan.sections.actorHeaps.elementWords;
-const FREE = plan.sections.freeActors.word;
-const FREE_CAPACITY = indexQueueCapacity(REAL.blockCount);
-const SLOTS_EACH = 8;
-const OWNER = FIRST_WORKER_THREAD;
-const OTHER = FIRST_WORKER_THREAD + 1;
-
-/** Slots of a thread's own, in a list that `setup` has linked: none comes back. */
-const dealt = (words: Int32Array) => (thread: number, list: Int32Array): object => {
-  list[0] = SlotList.one * SLOTS_EACH + thread * SLOTS_EACH;
-  const take = (): number => {
-    const slot = (list[0] ?? 0) & SlotList.slotMask;
-    list[0] = words[linkOf(slot)] ?? 0;
-    return slot;
-  };
-  return { take, give: () => undefined, places: { list, taken: 0, free: 0 } };
-};
-
-function linkOf(slot: number): number {
-  return plan.sections.slots.word + (slot * MessageSlot.size) / 4 + MessageSlot.plain.next;
-}
-
-/** What the classes under test use of the system's memory, over other words. */
-function memoryOver(words: Int32Array): SystemMemory {
-  const free = createIndexQueue(words, { word: FREE, capacity: FREE_CAPACITY });
-  return {
-    region: { plan, words },
-    sizes: SIZES,
-    node: SIZES.node,
-    mailboxCapacity: SIZES.mailboxCapacity,
-    blockCount: 8,
-    slots: {
-      count: SIZES.slots,
-      thread: dealt(words),
-      isTaken: () => true,
-      holder: (slot: number) => Math.floor(slot / SLOTS_EACH),
-    },
-    isWorker: (thread: number) => thread >= FIRST_WORKER_THREAD,
-    heapWordOf: (index: number) => plan.sections.actorHeaps.word + index * HEAP_WORDS,
-    indices: {
-      give: (_thread: number, index: number) => free.put(index),
-      take(): number {
-        const index = free.take();
-        if (index === INDEX_NONE) throw new Error('no index is free');
-        return index;
-      },
-    },
-  } as unknown as SystemMemory; // its private fields are not reached by what runs here
-}
-
-/** An actor of the owner that runs and has no mail. */
-function setup(words: Int32Array): void {
-  words[BLOCK + word.owner] = OWNER;
-  words[BLOCK + word.idLow] = LOW;
-  words[BLOCK + word.idHigh] = HIGH;
-  words[BLOCK + word.phase] = Phase.running;
-  words[BLOCK + word.incarnation] = 1;
-  for (let slot = SLOTS_EACH; slot < SIZES.slots; slot++) words[linkOf(slot)] = slot + 1;
-}
-
-function send(mail: Mailboxes, value: number, to: IdWords = { low: LOW, high: HIGH }): boolean {
-  let slot: number;
-  try {
-    slot = mail.open(to.low, to.high, 0, 4);
-  } catch {
-    return false;
-  }
-  mail.words[mail.slotBase + slot * (MessageSlot.size / 4) + PAYLOAD] = value;
-  return mail.send(to.low, slot);
-}
+const { handed } = ThreadBlock.word;
 
 /** Sends numbered messages; notes those that were accepted. */
 const sender =
@@ -146,77 +32,6 @@ const sender =
       if (send(mail, thread * 100 + number)) note(thread * 100 + number);
     }
   };
-
-interface Worker {
-  readonly thread: ActorThread;
-  readonly mail: Mailboxes;
-  readonly scheduler: Scheduler;
-  /** Sends as generated code does. @throws ActorsError if the mailbox is full */
-  readonly tell: (value: number) => void;
-}
-
-/** A scheduler whose one behaviour notes what it is sent; negative, what a death has lost. */
-function workerOver(words: Int32Array, index: number, note: (value: number) => void): Worker {
-  const memory = memoryOver(words);
-  const mail = new Mailboxes(memory, index, String);
-  const programs: unknown[] = [];
-  const thread: ActorThread = {
-    index,
-    words,
-    mail,
-    memory,
-    directory: { nameMessages: () => undefined },
-    programs,
-    programFor: () => 0,
-    blockOf: () => BLOCK,
-    isAlive: ActorThread.prototype.isAlive,
-    isRunning: ActorThread.prototype.isRunning,
-    newBlocks: new NewBlocks(mail, memory, {} as ThreadHeap), // no state is larger than a block's
-    relations: new Relations({ words, plan, thread: index }, mail.notices),
-    asks: { reject: () => undefined },
-    buffers: { endOfActor: () => undefined },
-    waits: { size: 0 },
-    references: { isChecked: true },
-    letters: {
-      tell: () => undefined,
-      end(slot: number, cause: string): boolean {
-        if (cause === 'workerLost') note(-words[thread.payloadWord(slot)]);
-        return cause === 'workerLost';
-      },
-    },
-    actorTimers: { forget: () => undefined, rearm: () => undefined, ended: () => undefined },
-    finish: (slot: number) => mail.release(slot),
-    payloadWord: (slot: number) => mail.slotBase + slot * (MessageSlot.size / 4) + PAYLOAD,
-    dropPayload: () => undefined,
-    requirePrograms: () => undefined,
-    discard: (slot: number) => mail.release(slot),
-    open: (low: number, high: number, message: number, bytes: number) =>
-      mail.open(low, high, message, bytes),
-    send: (low: number, slot: number) => mail.send(low, slot),
-  } as unknown as ActorThread; // what an actor without values, asks and arguments needs
-  const layout = layoutFields('Noted', { number: i32 }, INLINE_BYTES);
-  const handler = (_self: unknown, message: unknown): void =>
-    note((message as { readonly number: number }).number);
-  const View = viewClass(thread, layout);
-  const dispatched = { View, handler, isValue: false, isLent: false, isReply: false, refs: [] };
-  programs.push({
-    stateLayout: { fields: [], bytes: 0 },
-    StateView: View,
-    stateRefs: [],
-    behaviour: { name: 'Noted' },
-    tellTarget: () => undefined,
-    code: {},
-    messages: [],
-    dispatched: [dispatched],
-  });
-  const tell = fieldsTeller(thread, layout, 0, 'Noted', false);
-  return {
-    mail,
-    thread,
-    tell: (number) => tell(LOW, HIGH, { number }),
-    scheduler: new Scheduler({ thread, worker: 0, arenas: [], ...schedulingDefaults }, () => {}),
-  };
-}
 
 const owner =
   (steps: number, local: number) =>
@@ -256,28 +71,9 @@ function handledLater({ words }: Outcome): number[] {
 const of = (thread: number, values: readonly number[]): number[] =>
   values.filter((value) => Math.floor(value / 100) === thread);
 
-const { readyStack, inbox, handed } = ThreadBlock.word;
-/** Words at which there are plain looks, on purpose: MAILBOX-4, RETURN-STACK-6. */
-const LOOKED: ReadonlySet<number> = new Set([
-  BLOCK + word.remoteStack,
-  BLOCK + word.remoteDebt,
-  BLOCK + word.owner,
-  plan.sections.system.word + SystemBlock.word.reportStack,
-  ...[OWNER, OTHER].flatMap((thread) => [readyStack, inbox, handed].map((n) =>
-    plan.sections.threads.word + (thread * ThreadBlock.size) / 4 + n)),
-]);
-const mayRace = (at: number): boolean => LOOKED.has(at);
-
 /** A word that nothing else uses: 1 once the second actor exists. */
 const SPAWNED = WORD_COUNT - 1;
 const NEXT = { low: idLow(ACTOR, 1), high: HIGH };
-
-/** The same of an actor that ends meanwhile. */
-const mayEnd = (at: number): boolean =>
-  mayRace(at) || ENDING.includes(at - BLOCK) ||
-  (at >= FREE && at < FREE + indexQueueWords(FREE_CAPACITY));
-const ENDING: readonly number[] =
-  [word.heir, word.idLow, word.idHigh, word.phase, word.signals];
 
 const scenario = (threads: Scenario['threads']): Scenario => ({
   wordCount: WORD_COUNT,
@@ -298,16 +94,13 @@ const scenario = (threads: Scenario['threads']): Scenario => ({
 
 const ACCEPTED = 1_000;
 
-const threadAt = (thread: number): number =>
-  plan.sections.threads.word + (thread * ThreadBlock.size) / 4;
-
 type Hand = (giver: Worker) => void;
 
 const shippedHand: Hand = ({ scheduler }) => scheduler.stealing.hand(ACTOR, OTHER);
 
 /** Stealing.hand, with the taker where that stores NONE. */
-const handWritingOwner: Hand = ({ mail: { words, blocks, notices } }) => {
-  const links = { link: blocks + word.handNext, strideWords: ActorBlock.size / 4 };
+const handWritingOwner: Hand = ({ mail: { words, notices } }) => {
+  const links = { link: plan.sections.handedLinks.word, strideWords: 1 };
   notices.enter(ACTOR);
   Atomics.store(words, BLOCK + word.heir, OTHER);
   Atomics.store(words, BLOCK + word.owner, OTHER);
@@ -385,15 +178,6 @@ const killInTransit = (hand: Hand): Scenario => ({
     expect([words[BLOCK + word.phase], words[BLOCK + word.owner]]).toEqual([Phase.free, 0]);
   },
 });
-
-/** What the control thread (Workers) and then the owner do after the death of a sender. */
-function mend({ thread, scheduler, mail: { words } }: Worker, dead: number): void {
-  const at = threadAt(dead);
-  const { sendActor, sendSlot } = ThreadBlock.word;
-  Atomics.store(words, at + ThreadBlock.word.dead, 1);
-  const doubt = { dead, lives: 1, actor: words[at + sendActor], slot: words[at + sendSlot] };
-  if (doubt.actor !== 0) expect(lookAfter(thread, scheduler, doubt)).toBe(true);
-}
 
 /**
  * A worker sends and may die, while the main thread sends and the owner runs.

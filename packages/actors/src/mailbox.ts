@@ -2,7 +2,7 @@
  * Sending, as one thread sees it: slots, the two ends of a mailbox and their credits.
  *
  * MAILBOX-1 (ACTORS-O1): `owner` says whose the local list is. Every other thread, and NONE, uses
- *   the remote stack.
+ *   the remote stack, or for a tell the owner's ring (mail-ring.ts).
  * MAILBOX-2 (ACTORS-O2): the owner moves the remote stack to the list before it appends itself,
  *   so that the order of one sender to one receiver is kept whatever thread the sender runs on.
  * MAILBOX-3 (ACTORS-O4): messages queued = localDebt + remoteDebt ≤ capacity. The local debt is
@@ -28,11 +28,13 @@ import type { Posts } from './generated/posts.js';
 import { Handoffs } from './handoffs.js';
 import { JumpPointers } from './jump-pointers.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { MailRing } from './mail-ring.js';
 import { hasEnded, mailboxFull, slotsExhausted } from './mailbox-errors.js';
 import { PrivateBlock } from './private-block.js';
 import type { SystemMemory } from './memory.js';
 import { Notices } from './notices.js';
 import { address } from './payload-owner.js';
+import { ringCells } from './ring-block.js';
 import { RunQueue } from './run-queue.js';
 import type { WorkerQueue } from './run-queue.js';
 import { hasFollowers } from './series.js';
@@ -47,6 +49,7 @@ const IS_NEW = ActorBlock.plain.isNew;
 const OWNER = ActorBlock.word.owner;
 const REMOTE_STACK = ActorBlock.word.remoteStack;
 const REMOTE_DEBT = ActorBlock.word.remoteDebt;
+const RING = ActorBlock.word.ring;
 const ID_LOW = ActorBlock.word.idLow;
 const ID_HIGH = ActorBlock.word.idHigh;
 
@@ -88,6 +91,11 @@ export class Mailboxes {
   readonly batch: number;
   readonly threads: number;
   readonly remoteHalf: number;
+  readonly rings: number;
+  readonly ringCells: number;
+  /** `localHalf` of an actor that is admitted to the ring (RING-3); 0 if the thread uses none. */
+  readonly ringLimit: number;
+  readonly ring: MailRing;
   private readonly slotStacks: ReturnStacks;
   private readonly describe: (low: number) => string;
   readonly stamp: Stamp;
@@ -119,6 +127,10 @@ export class Mailboxes {
     this.batch = memory.mailboxCapacity >> BATCH_SHIFT;
     this.localHalf = (memory.mailboxCapacity >> 1) - this.batch;
     this.remoteHalf = memory.mailboxCapacity - this.localHalf;
+    this.rings = sections.rings.word;
+    this.ringCells = ringCells(memory.mailboxCapacity);
+    this.ringLimit = memory.isWorker(thread) ? Math.max(0, this.localHalf - this.ringCells - 1) : 0;
+    this.ring = new MailRing(this, memory);
     this.slotStacks = createReturnStacks(this.words, {
       link: this.slotBase + NEXT,
       strideWords: SLOT_WORDS,
@@ -130,7 +142,6 @@ export class Mailboxes {
     this.stamp = new Stamp({ words: this.words, own, node: memory.node, lives });
     this.handoffs = new Handoffs(this);
     this.posts = compilePosts(this, {
-      actorHeaps: sections.actorHeaps.word,
       actorRelations: sections.actorRelations.word,
       nameHints: sections.nameHints.word,
     });
@@ -149,6 +160,7 @@ export class Mailboxes {
       throw hasEnded(this.describe(low));
     const local = words[block + OWNER] === this.thread;
     if (local) {
+      if (words[block + LOCAL_DEBT] >= this.ringLimit) this.ring.exclude(block);
       if (words[block + LOCAL_DEBT] >= this.localHalf && !this.pullCredits(block))
         throw mailboxFull(this.describe(low), this.localHalf + this.remoteHalf);
       words[block + LOCAL_DEBT] += 1;
@@ -190,7 +202,7 @@ export class Mailboxes {
     const index = indexOfId(low);
     const block = this.blocks + index * BLOCK_WORDS;
     if (words[block + OWNER] !== this.thread) return this.sendRemote(low, index, block, slot);
-    if (words[block + REMOTE_STACK] !== 0) this.refill(block);
+    if ((words[block + REMOTE_STACK] | words[block + RING]) !== 0) this.refill(block);
     address(words, this.slotBase + slot * SLOT_WORDS, low);
     words[this.slotBase + slot * SLOT_WORDS + NEXT] = 0;
     const tail = words[block + TAIL];
@@ -229,9 +241,14 @@ export class Mailboxes {
     return true;
   }
 
-  /** Owner only: moves the remote stack behind the local list. */
+  /** Owner only: moves the remote stack behind the local list, and drains the ring (RING-4). */
   refill(block: number): void {
-    this.posts.refill(block);
+    const newest = this.atomics.load(block + REMOTE_STACK);
+    if (newest > 0) {
+      this.ring.beforeRefill(block, newest);
+      this.posts.refill(block);
+    }
+    this.ring.drain();
   }
 
   /** Owner only, of an actor that has ended: its last mail comes to the list. Idempotent. */
@@ -352,6 +369,7 @@ export class Mailboxes {
     const block = this.blocks + indexOfId(low) * BLOCK_WORDS;
     if (words[block + ID_LOW] !== low || words[block + ID_HIGH] !== high) return 0;
     const isOwn = words[block + OWNER] === this.thread;
+    if (isOwn && words[block + RING] !== 0) this.ring.drain();
     const local = isOwn ? this.localHalf - words[block + LOCAL_DEBT] : 0;
     return Math.max(0, local + Math.max(0, this.remoteHalf - words[block + REMOTE_DEBT]));
   }

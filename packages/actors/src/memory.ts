@@ -35,15 +35,11 @@ import {
   TurnSample, TurnTime,
 } from './layouts.js';
 import { PrivateBlock } from './private-block.js';
-import {
-  ACTOR_HEAP_SIZE,
-  ACTOR_HEAP_SIZE_MAX,
-  MAX_BEHAVIOURS,
-  MAX_SYSTEM_ACTORS,
-} from './limits.js';
+import { ACTOR_HEAP_SIZE_MAX, MAX_BEHAVIOURS, MAX_SYSTEM_ACTORS } from './limits.js';
 import { nameSections } from './names-table.js';
 import type { NameSection } from './names-table.js';
 import { FIRST_WORKER_THREAD } from './phases.js';
+import { RingBlock } from './ring-block.js';
 import { timerSections } from './timer-records.js';
 import type { TimerSection } from './timer-records.js';
 import { relationSections } from './relation-records.js';
@@ -71,6 +67,7 @@ type SectionName =
   | 'system'
   | 'threads'
   | 'privateBlocks'
+  | 'rings'
   | 'behaviours'
   | 'letters'
   | 'turnSamples'
@@ -78,11 +75,11 @@ type SectionName =
   | 'dropped'
   | 'waiters'
   | 'epochHighs'
+  | 'handedLinks'
   | NameSection
   | TimerSection
   | RelationSection
   | 'actors'
-  | 'actorHeaps'
   | 'scratch'
   | IndexSection
   | 'slots'
@@ -108,6 +105,7 @@ export function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
     { name: 'system', count: 1, elementBytes: SystemBlock.size },
     { name: 'threads', count: threads, elementBytes: ThreadBlock.size, alignBytes: 128 },
     { name: 'privateBlocks', count: threads, elementBytes: PrivateBlock.size },
+    { name: 'rings', count: threads, elementBytes: RingBlock.size, alignBytes: 128 },
     { name: 'behaviours', count: MAX_BEHAVIOURS, elementBytes: BehaviourEntry.size },
     { name: 'letters', count: threads, elementBytes: ThreadLetters.size },
     { name: 'turnSamples', count: sizes.workers, elementBytes: TurnSample.size },
@@ -115,6 +113,7 @@ export function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
     words('dropped', blocks),
     words('waiters', blocks),
     words('epochHighs', blocks),
+    words('handedLinks', blocks),
     ...nameSections(sizes.names, blocks),
     ...timerSections(sizes.timers, blocks),
     ...relationSections(sizes.relations, blocks),
@@ -122,9 +121,8 @@ export function planOf(sizes: MemorySizes): RegionPlan<SectionName> {
     words('slotControl', slotPoolWords(sizes.slots)),
     words('blockControl', blockHeapWords(sizes.heapMiB, threads)),
     words('blockShares', (sizes.heapMiB * BLOCK_BYTES_MAX) / SHAREABLE_BYTES_MIN),
-    { name: 'actors', count: blocks, elementBytes: ActorBlock.size },
+    { name: 'actors', count: blocks, elementBytes: ActorBlock.size, alignBytes: 4_096 },
     { name: 'slots', count: 1 + sizes.slots, elementBytes: MessageSlot.size },
-    { name: 'actorHeaps', count: blocks, elementBytes: ACTOR_HEAP_SIZE, alignBytes: 4_096 },
     { name: 'scratch', count: 1, elementBytes: ACTOR_HEAP_SIZE_MAX, alignBytes: 64 },
     { name: 'blocks', count: sizes.heapMiB, elementBytes: BLOCK_BYTES_MAX, alignBytes: 4_096 },
   ]);
@@ -143,7 +141,6 @@ export class SystemMemory {
   readonly indices: ActorIndices;
   private readonly system: number;
   private readonly actorHeaps: number;
-  private readonly actorHeapWords: number;
 
   /**
    * @param shared of the thread that reserved it; without, it is reserved now
@@ -164,8 +161,7 @@ export class SystemMemory {
     const { words } = this.region;
     const { sections } = plan;
     this.system = sections.system.word;
-    this.actorHeaps = sections.actorHeaps.word;
-    this.actorHeapWords = sections.actorHeaps.elementWords;
+    this.actorHeaps = sections.actors.word + ActorBlock.offset.heap / 4;
     this.indices = new ActorIndices(this.region, sizes);
     this.slots = createSlotPool(words, {
       count: sizes.slots,
@@ -191,7 +187,7 @@ export class SystemMemory {
 
   /** Word of an actor's own 64 bytes. */
   heapWordOf(index: number): number {
-    return this.actorHeaps + index * this.actorHeapWords;
+    return this.actorHeaps + index * (ActorBlock.size / 4);
   }
 
   /**

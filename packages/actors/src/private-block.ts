@@ -51,7 +51,11 @@ export const PrivateBlock = struct(4_864, {
   inRow: 'u32',
   /** How many of the others run before the next new actor. */
   due: 'u32',
+  /** Positions that the drain of its mail ring has yet to take. */
+  ringLeft: 'u32',
+  /** Messages of other threads that have come to lists in the present step (LOOP-4). */
+  arrived: 'u32',
   top: ['u32', TOP_ENTRIES],
   front: ['u32', FRONT_ENTRIES],
-  reserved: ['u8', 72],
+  reserved: ['u8', 64],
 });

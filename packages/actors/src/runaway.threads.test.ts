@@ -33,7 +33,8 @@ test('the report of the start has the sizes that were asked for, and their sum',
   const bytes = new Map(system.reserved.map(({ name, sizeBytes }) => [name, sizeBytes]));
   // Each pool has one element more: its first stands for none.
   expect(bytes.get('slots')).toBe((1 + SIZES.slots) * 320);
-  expect(bytes.get('actorHeaps')).toBe((1 + SIZES.maxActors + MAX_SYSTEM_ACTORS) * ACTOR_HEAP_SIZE);
+  expect(bytes.get('actors'))
+    .toBe((1 + SIZES.maxActors + MAX_SYSTEM_ACTORS) * (128 + ACTOR_HEAP_SIZE));
   expect(bytes.get('blocks')).toBe(SIZES.heapMiB * MIB);
   const sections = system.reserved.filter(({ name }) => name !== 'total');
   const sum = sections.reduce((total, { sizeBytes }) => total + sizeBytes, 0);

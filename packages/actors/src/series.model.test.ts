@@ -9,6 +9,7 @@ import { ActorsError } from './errors.js';
 import { upTo, usage } from './fixtures/series.js';
 import { f64, i32, ref, reply, u32, u8 } from './kinds.js';
 import { ActorBlock, ThreadBlock } from './layouts.js';
+import { waitingFor } from './mail-account.js';
 import { Phase, Signal } from './phases.js';
 import { steppedSystem } from './testing/index.js';
 import type { SteppedSystem } from './testing/index.js';
@@ -142,9 +143,9 @@ function* afterYield(cost: number, act: () => void): Generator<number, void> {
 
 test.each(upTo(SEEDS))('ACTORS-O2, -O4: mailboxes with series are queues (%d)', async (seed) => {
   model = new Model(seed);
-  const { actors, faults, queues, system: { memory } } = model;
+  const { actors, faults, queues, system: { main, memory } } = model;
   for (let round = 0; round < ROUNDS; round++) await model.round();
-  expect(actors.map((to) => usage(memory, to)[1]))
+  expect(actors.map(({ id }) => waitingFor(main, id.index)))
     .toEqual([...queues.values()].map(({ length }) => length));
   model.isSending = false;
   for (let round = 0; round < 10 * ROUNDS; round++) await model.round();

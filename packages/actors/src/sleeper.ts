@@ -24,6 +24,7 @@ export class Sleeper {
   readonly #heap: SleeperParts['heap'];
   readonly #words: Int32Array;
   readonly #atomics: Mailboxes['atomics'];
+  readonly #ring: Mailboxes['ring'];
   readonly #word: number;
   readonly #inbox: number;
   readonly #ready: number;
@@ -34,6 +35,7 @@ export class Sleeper {
     this.#heap = heap;
     this.#words = mail.words;
     this.#atomics = mail.atomics;
+    this.#ring = mail.ring;
     this.#word = mail.threadBlock + ThreadBlock.word.sleeping;
     this.#inbox = mail.threadBlock + ThreadBlock.word.inbox;
     this.#ready = mail.threadBlock + ThreadBlock.word.readyStack;
@@ -46,7 +48,8 @@ export class Sleeper {
     return (
       this.#atomics.load(this.#ready) !== 0 ||
       this.#atomics.load(this.#inbox) !== 0 ||
-      this.#atomics.load(this.#handed) !== 0
+      this.#atomics.load(this.#handed) !== 0 ||
+      this.#ring.hasMail
     );
   }
 

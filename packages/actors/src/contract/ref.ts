@@ -29,7 +29,7 @@ export interface ActorRef<P = unknown> {
   readonly tellWait: TellWait<P>;
   /**
    * How many tells of this thread the mailbox takes now; 0 once the actor has ended. Other senders
-   * may take that room first.
+   * may take that room first. An actor of another worker may take more, up to its bound.
    */
   readonly room: number;
   /** Sends and returns a promise that always settles; what tell throws is its rejection. */

@@ -5,7 +5,6 @@
 import { STACK_CLOSED } from '@ganglion/memory';
 import { GENERATION_LOW_BITS, INDEX_BITS, NODE_SHIFT } from '../actor-id.js';
 import { ActorBlock, ActorRelations } from '../layouts.js';
-import { ACTOR_HEAP_SIZE } from '../limits.js';
 import type { Mailboxes } from '../mailbox.js';
 import { SIGNAL_BITS } from '../notices.js';
 import { Phase, Signal } from '../phases.js';
@@ -34,7 +33,6 @@ export interface BlockRoutines {
 
 /** The first words of the sections that have an element for each actor. */
 export interface ActorSections {
-  readonly actorHeaps: number;
   readonly actorRelations: number;
   readonly nameHints: number;
 }
@@ -46,25 +44,21 @@ const GENERATION = `((high & ${2 ** NODE_SHIFT - 1}) << ${GENERATION_LOW_BITS} |
 const UNSET = [
   'heapBlock', 'argsBlock', 'argsBytes', 'instance', 'activation', 'epoch', 'restartType', 'parent',
 ] as const;
+const PREPARE = `${actor.heapWord} = block + ${ActorBlock.offset.heap / 4};
+  ${actor.behaviour} = behaviour;
+  ${UNSET.map((field) => `${actor[field]} = 0;`).join(' ')}`;
 const RELEASE = `${actor.scheduled} = 0; ${actor.heir} = 0; ${actor.owner} = 0;`;
 
 /** The text of the BlockRoutines. */
 export function blocksText(mail: Mailboxes, sections: ActorSections): string {
   const block = `const block = ${blockOf(mail, 'index')};`;
   const head = `const head = ${sections.actorRelations} + index * ${ActorRelations.size / 4};`;
-  const prepare = prepareOf(sections);
   const publish = `${head} ${publishOf(mail)}`;
-  return `function prepare(index, behaviour) { ${block} ${prepare} return 0; }
+  return `function prepare(index, behaviour) { ${block} ${PREPARE} return 0; }
     function publish(index, owner, isPinned, starts) { ${block} ${publish} }
-    function place(index, behaviour, owner, isPinned, starts) { ${block} ${prepare} ${publish} }
+    function place(index, behaviour, owner, isPinned, starts) { ${block} ${PREPARE} ${publish} }
     function retire(index) { ${block} ${head} ${retireOf(sections)} }
     function release(index) { ${block} ${RELEASE} return 0; }`;
-}
-
-function prepareOf({ actorHeaps }: ActorSections): string {
-  return `${actor.heapWord} = ${actorHeaps} + index * ${ACTOR_HEAP_SIZE / 4};
-    ${actor.behaviour} = behaviour;
-    ${UNSET.map((field) => `${actor[field]} = 0;`).join(' ')}`;
 }
 
 /** Nobody can have marked a block that never had an actor. */

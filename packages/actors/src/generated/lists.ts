@@ -7,11 +7,16 @@ import { prefetchActor, prefetchMessage } from './prefetches.js';
 
 const PAYLOAD = MessageSlot.offset.inline / 4;
 
-/** Appends slots that are linked in order (Mailboxes.appendList). */
+/**
+ * Appends slots that are linked in order (Mailboxes.appendList). Without a branch: where many
+ * actors talk, no processor can guess whether a list is empty.
+ */
 export function appendList(mail: Mailboxes, first: string, last: string): string {
+  const head = `(block + ${ActorBlock.plain.mailboxHead})`;
+  const link = `(${slotWord(mail, 'tail')} + ${MessageSlot.plain.next})`;
   return `const tail = ${actor.mailboxTail};
-    if (tail === 0) ${actor.mailboxHead} = ${first};
-    else words[${slotWord(mail, 'tail')} + ${MessageSlot.plain.next}] = ${first};
+    const ifEmpty = (tail - 1) >> 31;
+    words[${head} & ifEmpty | ${link} & (ifEmpty ^ -1)] = ${first};
     ${actor.mailboxTail} = ${last};`;
 }
 
@@ -32,6 +37,7 @@ export function appendStack(mail: Mailboxes): string {
       if (jump > 0 && jump <= ${mail.slotCount} && below !== 0 && ${header.askThread} === 0)
         prefetchRead(${slotWord(mail, 'jump')});
       ${header.next} = turned;
+      ${own.arrived} += 1;
       turned = rest;
       rest = below;
     }
@@ -39,7 +45,7 @@ export function appendStack(mail: Mailboxes): string {
     ${refilling} = 0;`;
 }
 
-/** Takes in the mail of other threads, if there is some (Mailboxes.refill). */
+/** Takes in the mail of other threads, if there is some (for Mailboxes.refill). */
 export function refill(mail: Mailboxes): string {
   return `const seen = ${actor.remoteStack};
   if (seen > 0) {
@@ -67,20 +73,25 @@ export function topAt(position: string): string {
   return `own[(${position} & ${TOP_ENTRIES - 1}) + ${PrivateBlock.offset.top / 4}]`;
 }
 
-/** Mailboxes.schedule, if the front or the top takes the actor; or else `otherwise` returns. */
-export function schedule(index: string, otherwise: string): string {
-  return `if (${actor.isNew} === 0) {
-      const end = ${own.frontTail};
-      if (((end - ${own.frontHead}) | 0) >= ${own.frontLimit}) ${otherwise}
+/**
+ * Mailboxes.schedule of an actor that is idle, if the front or the top takes it; or else
+ * `otherwise` returns. At the front it does not branch on whether it is idle, as `appendList`.
+ */
+export function scheduleIdle(index: string, otherwise: string): string {
+  return `const scheduled = ${actor.scheduled};
+    const end = ${own.frontTail};
+    if (${actor.isNew} === 0 && ((end - ${own.frontHead}) | 0) < ${own.frontLimit}) {
+      const isIdle = (scheduled - 1) >> 31 & 1;
       ${frontAt('end')} = ${index};
-      ${own.frontTail} = end + 1;
-    } else {
-      const end = ${own.topCount};
-      if (end >= ${own.topLimit}) ${otherwise}
+      ${own.frontTail} = end + isIdle;
+      ${actor.scheduled} = scheduled | isIdle;
+    } else if (scheduled === 0) {
+      const count = ${own.topCount};
+      if (${actor.isNew} === 0 || count >= ${own.topLimit}) ${otherwise}
       ${actor.isNew} = 0;
       ${own.frontLimit} = 0;
-      ${topAt('end')} = ${index};
-      ${own.topCount} = end + 1;
-    }
-    ${actor.scheduled} = 1;`;
+      ${topAt('count')} = ${index};
+      ${own.topCount} = count + 1;
+      ${actor.scheduled} = 1;
+    }`;
 }

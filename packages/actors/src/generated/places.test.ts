@@ -16,6 +16,6 @@ describe('PLACES-1', () => {
   test('an id\'s low word gives the block of its index, whatever its generation', () => {
     const text = blockOf({ blocks: 1_000, blockCount: 2 ** 20 } as Mailboxes, 'given');
     for (const index of [0, 1, 2 ** 20 - 1])
-      expect(made(text, index | (0xabc << 20))).toBe(1_000 + index * 32);
+      expect(made(text, index | (0xabc << 20))).toBe(1_000 + index * 48);
   });
 });

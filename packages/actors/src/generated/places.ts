@@ -49,6 +49,13 @@ export function takeSlot(mail: Mailboxes): string {
     ${header.holder} = ${taken};`;
 }
 
+/** Undoes `takeSlot`, while the list is as that has left it. */
+export function untakeSlot(mail: Mailboxes): string {
+  return `words[at + ${next}] = ${own.freeSlots};
+    ${header.holder} = ${mail.slots.places.free};
+    ${own.freeSlots} = free;`;
+}
+
 /** Gives back `slot`, at word `at`, which is taken. @param full does it for a full list */
 export function giveSlot(mail: Mailboxes, full: string): string {
   const { free } = mail.slots.places;

@@ -14,22 +14,26 @@ import { JUMP, PrivateBlock } from '../private-block.js';
 import type { Mailboxes } from '../mailbox.js';
 import { blocksText } from './blocks.js';
 import type { ActorSections, BlockRoutines } from './blocks.js';
-import { appendList, appendStack, refill, schedule } from './lists.js';
-import { actor, blockOf, header, indexIn, own, stamped, takeSlot, threadOf } from './places.js';
+import { appendList, appendStack, refill, scheduleIdle } from './lists.js';
+import {
+  actor, blockOf, header, indexIn, own, stamped, takeSlot, threadOf, untakeSlot,
+} from './places.js';
 import { readyText } from './ready.js';
 import type { ReadyRoutines } from './ready.js';
+import { headCell, pushOf, ringText } from './ring.js';
+import type { RingRoutines } from './ring.js';
 import { slotsText } from './slots.js';
 import type { SlotRoutines } from './slots.js';
 
 /** Posts go to the actor `low`, `high`, and return a `Posted`. Five arguments go in registers. */
-export interface Posts extends ReadyRoutines, BlockRoutines, SlotRoutines {
+export interface Posts extends ReadyRoutines, RingRoutines, BlockRoutines, SlotRoutines {
   /** Tells a message whose payload, if it has one, is in the thread's first free slot already. */
   tell(low: number, high: number, form: number): number;
   /** Tells a message whose payload is these two words. */
   tellWords(low: number, high: number, form: number, first: number, second: number): number;
   /** As `tell`, the request of an ask; only to an actor of this thread. */
   request(low: number, high: number, form: number, ticket: number, replySlot: number): number;
-  /** Mailboxes.refill. */
+  /** Mailboxes.refill, without what that does about the ring. */
   refill(block: number): number;
   /** Owner only: appends what came off a remote stack, which is not nothing. */
   appendStack(block: number, newest: number): number;
@@ -78,6 +82,7 @@ function textOf(mail: Mailboxes): string {
     function refill(block) { ${refill(mail)} return 0; }
     function appendStack(block, newest) { ${appendStack(mail)} return 0; }
     ${readyText(mail)}
+    ${ringText(mail)}
     ${slotsText(mail)}`;
 }
 
@@ -105,21 +110,24 @@ function post(mail: Mailboxes, writes: string, remote: string): string {
     const free = ${own.freeSlots};
     if (${actor.idLow} !== low || ${actor.idHigh} !== high || free === 0) ${NOT_BEGUN}
     if (${actor.owner} !== ${mail.thread}) { ${remote} }
+    if (${actor.remoteStack} !== 0) ${NOT_BEGUN}
+    if ((${threadOf(mail).turnSequence} & 1) === 0 && ${actor.ring} !== 0 &&
+      words[${headCell(mail)}] > 0) ${NOT_BEGUN}
     let debt = ${actor.localDebt};
-    if (debt >= ${mail.localHalf}) { ${pullCredits(mail)} }
+    if (debt >= ${mail.ringLimit}) {
+      if (${actor.ring} !== 0) ${NOT_BEGUN}
+      if (debt >= ${mail.localHalf}) { ${pullCredits(mail)} }
+    }
     ${actor.localDebt} = debt + 1;
     ${writeSlot(mail)}
     ${writes}
-    ${refill(mail)}
     ${header.next} = 0;
     ${header.toLow} = low;
     ${appendList(mail, 'slot', 'slot')}
     ${own.seriesLow} = low & ${own.seriesMask};
     ${own.seriesSlot} = slot;
     ${own.seriesWord} = form & ${MESSAGE_MASK};
-    if (${actor.scheduled} === 0) {
-      ${schedule(indexIn(mail, 'low'), `return ${Posted.unscheduled};`)}
-    }
+    ${scheduleIdle(indexIn(mail, 'low'), `return ${Posted.unscheduled};`)}
     return ${Posted.done};`;
 }
 
@@ -139,6 +147,8 @@ function remotePost(mail: Mailboxes, writes: string): string {
   const leave = `${sendSlot} = 0; ${sendActor} = 0; ${sendPasses} += 1;`;
   return `${sendPasses} += 1;
     ${sendActor} = ${indexIn(mail, 'low')};
+    const worker = ${mail.ringLimit === 0 ? 0 : actor.ring};
+    if (worker !== 0 && ${actor.remoteStack} === 0) { ${ringPost(mail, writes, leave)} }
     const used = ${actor.remoteDebt};
     if (used >= ${mail.remoteHalf} ||
       atomics.compareExchange(block + ${word.remoteDebt}, used, used + 1) !== used) {
@@ -158,6 +168,24 @@ function remotePost(mail: Mailboxes, writes: string): string {
     if (below === 0) { ${makeReady(mail)} }
     ${leave}
     return ${Posted.done};`;
+}
+
+/** A slot that the ring does not take is the first free one again. */
+function ringPost(mail: Mailboxes, writes: string, leave: string): string {
+  const sleeping = `worker * ${ThreadBlock.size / 4} + ${mail.threads + ThreadBlock.word.sleeping}`;
+  return `${writeSlot(mail)}
+    ${writes}
+    ${own.seriesLow} = 0;
+    ${header.next} = 0;
+    ${threadOf(mail).sendSlot} = slot;
+    ${header.toLow} = low;
+    ${pushOf(mail, `if (atomics.load(${sleeping}) !== 0) return ${Posted.unowned} - worker;
+      ${leave}
+      return ${Posted.done};`)}
+    ${header.toLow} = 0;
+    ${untakeSlot(mail)}
+    ${leave}
+    ${NOT_BEGUN}`;
 }
 
 /** JumpPointers.next. */

@@ -20,16 +20,18 @@ const Sender = actor(import.meta.url, 'Sender', {
   receive: { send: (_self, { to }) => to.tell.take({ n: 0xffff_ffff }) },
 });
 
-/** Worker 1 has had a message of an actor of worker 0, and another one waits for it. */
+/** Worker 1 has had a message of an actor of worker 0, and another one waits in the stack. */
 async function withMail() {
   const system = steppedSystem({ behaviours: [Receiver, Sender], heapMiB: 4 });
   const [sender, to] = [system.spawn(0, Sender), system.spawn(1, Receiver)];
   sender.tell.send({ to });
   await system.settle();
   got.length = 0;
+  const { thread } = system.workers[1];
+  thread.mail.ring.exclude(thread.blockOf(to.id.index));
   sender.tell.send({ to });
   system.step(0);
-  return { system, thread: system.workers[1].thread };
+  return { system, thread };
 }
 
 /** Looks, and returns the words that this has changed. */

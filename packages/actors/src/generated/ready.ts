@@ -9,14 +9,17 @@
 import { ActorBlock, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import { SIGNAL_BITS_MASK } from '../notices.js';
-import { schedule } from './lists.js';
+import { scheduleIdle } from './lists.js';
 import { actor, blockOf, indexIn, own, threadOf } from './places.js';
 import { prefetchActor, prefetchFreeSlot, prefetchMessage, prefetchThread } from './prefetches.js';
+import { headCell } from './ring.js';
 
 /** See the file's header. */
 export interface ReadyRoutines {
   /** Sleeper.hasWork so many times, or until it is true: then 1, else 0. */
   glance(looks: number): number;
+  /** Lets time pass, and touches nothing that is shared: a cycle or two a round. */
+  linger(rounds: number): number;
   /** Takes the ready actors, in order, and fetches their mail ahead. Returns the first, or 0. */
   takeReady(): number;
   /**
@@ -35,6 +38,10 @@ const { ready, remoteStack, signals } = ActorBlock.word;
  */
 export function readyText(mail: Mailboxes): string {
   return `${glanceText(mail)}
+    function linger(rounds) {
+      while (rounds > 0) rounds -= 1;
+      return 0;
+    }
     function takeReady() {
       let rest = atomics.exchange(${mail.threadBlock + ThreadBlock.word.readyStack}, 0);
       let turned = 0;
@@ -58,8 +65,8 @@ export function readyText(mail: Mailboxes): string {
         if (${actor.owner} !== ${mail.thread}) return index;
         atomics.store(block + ${ready}, 0);
         if ((atomics.load(block + ${signals}) & ${SIGNAL_BITS_MASK}) !== 0) return 0 - index;
-        if (${actor.scheduled} === 0 && (${actor.mailboxHead} | ${actor.remoteStack}) !== 0) {
-          ${schedule('index', 'return 0 - index;')}
+        if ((${actor.mailboxHead} | ${actor.remoteStack}) !== 0) {
+          ${scheduleIdle('index', 'return 0 - index;')}
         }
         index = next;
       }
@@ -73,7 +80,13 @@ function glanceText(mail: Mailboxes): string {
   const load = (word: number): string => `atomics.load(${mail.threadBlock + word})`;
   return `function glance(looks) {
       ${prefetchFreeSlot(mail)}
+      const cell = ${headCell(mail)};
       while (looks > 0) {
+        const pushed = atomics.load(cell);
+        if (pushed > 0) {
+          ${prefetchMessage(mail, '(pushed >> 1)')}
+          return 1;
+        }
         const top = ${load(readyStack)};
         if (top !== 0) {
           const slot = ${hintSlot};

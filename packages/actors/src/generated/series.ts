@@ -25,7 +25,7 @@ export function joinOf(mail: Mailboxes, message: number, stride: number, writes:
     const debt = ${actor.localDebt};
     const sequence = (${SEQUENCE} + 1) | 0;
     const differs = (${header.toHigh} ^ high) | (${actor.mailboxTail} ^ slot) |
-      ${actor.remoteStack} | ((word & ${~(SERIES | LAST_BITS)}) ^ ${message});
+      ${actor.remoteStack} | ${actor.ring} | ((word & ${~(SERIES | LAST_BITS)}) ^ ${message});
     if (differs !== 0 || position >= ${most} || debt >= ${mail.localHalf} || sequence === 0)
       return false;
     const payload = at + ${PAYLOAD} + position * ${stride};

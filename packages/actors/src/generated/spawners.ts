@@ -10,7 +10,7 @@ import type { ActorRefObject } from '../ref-object.js';
 import type { ActorThread } from '../thread.js';
 import type { Placement } from '../worker-threads.js';
 import { compileIn } from './compile.js';
-import { actor, blockOf, indexIn, own } from './places.js';
+import { actor, blockOf, own } from './places.js';
 import { readStateOf, stateNames, writeStateOf } from './states.js';
 
 const BEHAVIOUR = ActorBlock.plain.behaviour;
@@ -53,14 +53,14 @@ export function compileSpawner(
 
 /** `take` declares `index`, and `at` for its state; `publish` is a call of the BlockRoutines. */
 function stepsOf(
-  { mail, memory }: ActorThread,
+  { mail }: ActorThread,
   behaviour: number,
   { bytes }: FieldsLayout,
 ): { readonly take: string; readonly publish: string } {
   if (bytes <= ACTOR_HEAP_SIZE) {
     return {
       take: `const index = indices.take(${mail.thread});
-        const at = ${memory.heapWordOf(0)} + ${indexIn(mail, 'index')} * ${ACTOR_HEAP_SIZE / 4};`,
+        const at = ${blockOf(mail, 'index')} + ${ActorBlock.offset.heap / 4};`,
       publish: `place(index, ${behaviour}, owner, isPinned, starts)`,
     };
   }

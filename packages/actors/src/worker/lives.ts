@@ -118,9 +118,10 @@ export class Lives {
 
   /** Handles the signals that came for an actor. */
   signals(index: number, block: number): void {
-    const { notices } = this.thread.mail;
+    const { notices, ring } = this.thread.mail;
     let bits = notices.takeSignals(block);
     if (bits === 0) return;
+    ring.drain();
     // Neither an init nor what waits for a signal may run.
     if (this.words[block + EPOCH] !== 0 && isFenced(this.thread, block)) bits |= Signal.killed;
     this.signalled(index, block, bits);

@@ -1,6 +1,7 @@
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import { Taker, takes, upTo } from '../fixtures/series.js';
 import { ref, reply, u32 } from '../kinds.js';
 import { ThreadBlock } from '../layouts.js';
 import { steppedSystem } from '../testing/index.js';
@@ -113,4 +114,27 @@ test('LOOP-1: a worker spins 50 µs while work comes soon, 20 after a long rest'
   loop.stop();
   await running;
   expect(spinsUs).toEqual([20, 50, 20]);
+});
+
+test('LOOP-4: mail gathers after a stream, in stack or ring, and not after a few', async () => {
+  const time = virtualTime();
+  let nowUs = 0;
+  const clock = { ...time.clock, monotonicMs: () => ++nowUs / 1_000 };
+  const stepped = steppedSystem({ behaviours: [Taker], machine: { clock, timers: time.timers } });
+  const taker = stepped.on(1, stepped.spawn(0, Taker));
+  const [{ thread, scheduler }] = stepped.workers;
+  let pauses = 0;
+  thread.mail.posts.linger = () => ++pauses;
+  const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin: () => true });
+  const running = loop.run();
+  await untilAsleep(thread);
+  const counts: number[] = [];
+  for (const messages of [4, 3, 1, 4]) {
+    takes(upTo(messages))(taker);
+    await untilAsleep(thread);
+    counts.push(pauses);
+  }
+  loop.stop();
+  await running;
+  expect(counts).toEqual([1, 1, 1, 2]);
 });

@@ -7,11 +7,14 @@
  * LOOP-2: if it has woken another worker, it polls until that one has been up for a spin. Where
  *   a wake-up takes longer than a spin, two would otherwise wake each other for every answer.
  * LOOP-3: after its first microseconds a spin offers the CPU, for which another worker may wait.
+ * LOOP-4: after a stream of mail from other threads it lets the next gather for a moment. Each look
+ *   takes cache lines from the sender, which costs that more than a message does.
  */
 import { setImmediate } from 'node:timers';
 import { ThreadBlock } from '../layouts.js';
 import { POLL_MS } from '../poller.js';
 import type { Poller } from '../poller.js';
+import { PrivateBlock } from '../private-block.js';
 import type { ActorThread } from '../thread.js';
 import { Sleeper } from '../sleeper.js';
 import type { Scheduler } from './scheduler.js';
@@ -25,6 +28,10 @@ const SPIN_MS = { unbroken: 0.003, short: 0.02, long: 0.05 } as const;
 const SOON_MS = 1;
 /** Looks for work between two looks at the clock: 1 to 2 µs, longer than an answer takes. */
 const LOOKS = 1_024;
+/** LOOP-4: so many messages in a step are a stream, and the next gather for 1 to 3 µs. */
+const STREAM_MESSAGES = 4;
+const GATHER_ROUNDS = 4_096;
+const { arrived: ARRIVED } = PrivateBlock.plain;
 const { runnable: RUNNABLE, turnSequence: SEQUENCE } = ThreadBlock.word;
 
 /** Why passes end: there was nothing to do, or it is libuv's turn. */
@@ -92,7 +99,7 @@ export class WorkerLoop {
    */
   private createPasses(): () => Promise<Pause> {
     const { spin, scheduler: { clock, lives, stealing, step } } = this;
-    const { words, mail: { runQueue, threadBlock, posts: { glance } } } = this.thread;
+    const { words, mail: { own, runQueue, threadBlock, posts: { glance, linger } } } = this.thread;
     const settled = Promise.resolve();
     let end: (pause: Pause) => void;
     let fail: (error: unknown) => void;
@@ -111,7 +118,10 @@ export class WorkerLoop {
     const next = (): void => {
       try {
         // The way to `spinsToWork` is longer than another worker takes for its answer.
-        if (!lives.isAwaiting && runQueue.size === 0 && spin.mayIdleSpin()) glance(LOOKS);
+        if (!lives.isAwaiting && runQueue.size === 0 && spin.mayIdleSpin()) {
+          if (own[ARRIVED] >= STREAM_MESSAGES) linger(GATHER_ROUNDS);
+          glance(LOOKS);
+        }
         if (this.running) pass();
         else end('due');
       } catch (error) {

@@ -174,6 +174,7 @@ export class NewsTurns {
   ): Outcome {
     const self = this.#enter(program, this.#blockOf(index));
     const { mail } = this.#thread;
+    mail.ring.drain();
     mail.stamp.setFrom(self.low, self.high);
     try {
       const result = handler?.(self, event);

@@ -28,10 +28,12 @@ const BLOCK_WORDS = ActorBlock.size / 4;
 // Read once: a struct's tables are slow objects in V8, too slow for each turn.
 const OWNER = ActorBlock.word.owner;
 const SCHEDULED = ActorBlock.plain.scheduled;
-const { handled: HANDLED, nextReady: NEXT_READY } = PrivateBlock.plain;
+const { arrived: ARRIVED, handled: HANDLED, nextReady: NEXT_READY } = PrivateBlock.plain;
 const { handed: HANDED, inbox: INBOX, readyStack: READY_STACK } = ThreadBlock.word;
 /** Turns in a row of a step that looks at no clock. */
 const UNTIMED_TURNS = 1_024;
+/** Turns between two drains while the ring has mail: about as long as it takes to fill. */
+const RING_TURNS = 64;
 
 /** See the file's header. */
 export class Scheduler {
@@ -61,15 +63,16 @@ export class Scheduler {
 
   /** A closure, like those of WorkerTurns. */
   private createStep(): Scheduler['step'] {
-    const { thread, words, clock, stealing, turns, mail: { own, threadBlock } } = this;
+    const { thread, words, clock, stealing, turns, mail: { own, ring, threadBlock } } = this;
     return (budget, isTimed = false) => {
-      own[HANDLED] = 0;
+      own[HANDLED] = own[ARRIVED] = 0;
       if (words[threadBlock + INBOX] !== 0) drainInbox(thread);
       if (thread.waits.size > 0) thread.waits.retry();
       if (words[threadBlock + HANDED] !== 0) stealing.takeHanded();
       if (words[threadBlock + READY_STACK] !== 0) this.drainReady();
       for (;;) {
-        const count = isTimed ? clock.untilLook : UNTIMED_TURNS;
+        const most = ring.drain() ? RING_TURNS : UNTIMED_TURNS;
+        const count = isTimed ? Math.min(most, clock.untilLook) : most;
         const ran = turns.run(count, budget);
         if (isTimed) clock.pass(ran);
         if (ran < count || (isTimed && clock.isDue)) return own[HANDLED];

@@ -111,6 +111,7 @@ export class SlotSurvey {
       }
     };
     follow(Atomics.load(words, mail.threadBlock + ThreadBlock.word.inbox));
+    for (const slot of mail.ring.slotsOf(mail.thread)) isPlaced[slot] = 1;
     for (let index = 1; index < memory.actorsUsed; index++) {
       if (!this.#isMine(index)) continue;
       const block = this.#blocks + index * BLOCK_WORDS;

@@ -66,8 +66,8 @@ export class Stealing {
     this.threads = thread.mail.threadBlock - thread.index * THREAD_WORDS;
     this.workers = thread.memory.sizes.workers;
     this.starts = starts;
-    const link = thread.mail.blocks + word.handNext;
-    this.handed = createReturnStacks(this.words, { link, strideWords: BLOCK_WORDS });
+    const link = thread.memory.region.plan.sections.handedLinks.word;
+    this.handed = createReturnStacks(this.words, { link, strideWords: 1 });
   }
 
   /** Answers who asks for actors, at the end of a turn. */
@@ -131,6 +131,7 @@ export class Stealing {
   /** Hands one runnable actor over. Not before its turn has ended. */
   hand(index: number, taker: number): void {
     const block = this.mail.blocks + index * BLOCK_WORDS;
+    this.mail.ring.exclude(block);
     this.mail.notices.enter(index);
     this.timers.forget(index);
     Atomics.store(this.words, block + word.heir, taker);

@@ -124,6 +124,7 @@ export class Succession {
     const words = this.#words;
     this.#thread.letters.succeed();
     this.#mail.handoffs.succeed();
+    this.#mail.ring.succeed();
     Atomics.store(words, this.#at + own.sleeping, 0);
     words[this.#at + own.sendActor] = 0;
     words[this.#at + own.sendSlot] = 0;
@@ -185,6 +186,7 @@ export class Succession {
       if (this.#isHanded(block)) restore(index, block);
     }
     this.#words[this.#at + own.refilling] = 0;
+    this.#mail.ring.seal();
     for (const [index, block] of unsettled)
       while (!settleDebts(this.#thread, index, block)) await this.#pause();
   }

@@ -5,6 +5,7 @@
 import { explore } from '@ganglion/memory/testing';
 import type { Outcome, Scenario } from '@ganglion/memory/testing';
 import { expect, test } from 'vitest';
+import { idLow } from './actor-id.js';
 import { countDeadLetters } from './dead-letters.js';
 import { DyingWorker, FAR, NEAR } from './fixtures/dying-worker.js';
 import {
@@ -220,4 +221,40 @@ test('RING-5, ACTORS-W1: a sender dies at any access of pushes, the last in vain
     expect(usage(stage.memory, taker)).toEqual([0, 0]);
   });
   expect(accesses).toBeGreaterThan(100);
+});
+
+test('RING-1: a successor finishes an exclusion', async () => {
+  const stage = new DyingWorker(BEHAVIOURS, []);
+  const taker = await admitted(stage, NEAR);
+  stage.far.thread.mail.slots.stock();
+  takes([1])(stage.on(stage.far, taker, Taker));
+  stage.main.words[stage.main.blockOf(taker.id.index) + word.ring] = 0;
+  stage.die();
+  await stage.step();
+  expect(stage.main.mail.ring.slotsOf(NEAR)).toEqual([]);
+});
+
+test('ACTORS-W1: what a sender has pushed just before its death is handled', async () => {
+  const stage = new DyingWorker(BEHAVIOURS, []);
+  const taker = await admitted(stage, FAR);
+  stage.beforeWrite = () => {
+    if (stage.main.mail.ring.slotsOf(FAR).length > 0) stage.die();
+  };
+  await stage.step((near) => {
+    near.thread.mail.slots.stock();
+    takes([1])(stage.on(near, taker, Taker));
+  });
+  await stage.settle();
+  expect([stage.deaths, seen, countDeadLetters(stage.memory).workerLost]).toEqual([1, [1], 0]);
+});
+
+test('RING-1: a tell does not reach the next actor of its block, though that is admitted', () => {
+  const replaced = owner(({ mail: { ring, words } }) => {
+    ring.exclude(BLOCK);
+    Atomics.store(words, BLOCK + word.idLow, idLow(ACTOR, 1));
+    words[BLOCK + word.ring] = OWNER;
+  });
+  const schedules = run([sender(OTHER, 'tell'), replaced], ({ words }) =>
+    expect(over(words, OWNER, () => undefined).mail.ring.slotsOf(OWNER)).toEqual([]));
+  expect(schedules).toBeGreaterThan(10);
 });

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { actor } from './behaviour.js';
 import { countDeadLetters } from './dead-letters.js';
 import { BEHAVIOURS, next, seen, Sender, Taker, takes, upTo, usage } from './fixtures/series.js';
+import type { Task } from './fixtures/series.js';
 import { ref } from './kinds.js';
 import { ActorBlock } from './layouts.js';
 import { MAILBOX_CAPACITY } from './limits.js';
@@ -12,12 +13,20 @@ import { RingBlock } from './ring-block.js';
 import { steppedSystem } from './testing/index.js';
 
 const CELLS = 64;
+const TIMERS = 96;
 let onEnd: () => void;
 
 const Witness = actor(import.meta.url, 'Witness', {
   init: () => 0,
-  messages: { watch: { other: ref() } },
-  receive: { watch: (self, { other }) => void self.monitor(other) },
+  messages: { watch: { other: ref() }, note: {}, stall: {} },
+  receive: {
+    watch: (self, { other }) => void self.monitor(other),
+    note: () => void seen.push('note'),
+    stall: (self) => {
+      for (let n = 0; n < TIMERS; n++) self.after(1, self.ref).note();
+      return new Promise<void>(() => {});
+    },
+  },
   down: () => onEnd(),
   terminate: () => onEnd(),
 });
@@ -31,7 +40,13 @@ async function start() {
   await system.settle();
   seen.length = 0;
   const inRing = (): number => system.main.mail.ring.countFor(taker.id.index);
-  return { system, taker, near, far, inRing, mail: system.workers[0].thread.mail };
+  const push = (count: number, tell = (): void => far.tell.bare()): void => {
+    for (let n = 0; n < count; n++) {
+      system.workers[1].thread.mail.slots.stock();
+      tell();
+    }
+  };
+  return { system, taker, near, far, inRing, push, mail: system.workers[0].thread.mail };
 }
 
 test('a tell through the ring writes nothing of its actor, and is seen to wait', async () => {
@@ -172,4 +187,93 @@ test('RING-4, ACTORS-O2: a worker that takes an actor has what that has told bef
   system.workers[1].scheduler.stealing.hand(sender.id.index, mail.thread);
   system.workers[0].scheduler.stealing.takeHanded();
   expect(inRing()).toBe(0);
+});
+
+test.each([
+  ['of a full ring', CELLS, 'exclude'], ['by a drain that excludes', CELLS / 2, 'drain'],
+] as const)('RING-1: a seal %s spends a position', async (_, count, how) => {
+  const { system, taker, push, mail } = await start();
+  push(count);
+  mail.ring[how](system.main.blockOf(taker.id.index));
+  const ring = mail.rings + (mail.thread * RingBlock.size) / 4;
+  expect([RingBlock.word.head, RingBlock.word.tail].map((word) => mail.words[ring + word]))
+    .toEqual([count + 1, count + 1]);
+});
+
+test('RING-3: an actor without the credits for it is not admitted', async () => {
+  const { system, taker, near, push, inRing, mail } = await start();
+  takes(upTo(CELLS))(near);
+  push(1);
+  mail.refill(system.main.blockOf(taker.id.index));
+  push(1);
+  expect(inRing()).toBe(0);
+});
+
+test('RING-3: timers take no credit that is kept for the ring', async () => {
+  const { system, push } = await start();
+  const witness = system.on(1, system.spawn(0, Witness));
+  witness.tell.stall();
+  await system.settle();
+  await system.time.run(50);
+  expect(waitingFor(system.main, witness.id.index)).toBe(TIMERS);
+  expect(() => push(MAILBOX_CAPACITY, () => witness.tell.note())).toThrow(/mailbox/);
+  expect(waitingFor(system.main, witness.id.index)).toBeLessThanOrEqual(MAILBOX_CAPACITY);
+});
+
+test('SCHEDULER-3: a tell that is drained between two downs does not overtake a kill', async () => {
+  const { system, taker, near, far } = await start();
+  const witness = system.spawn(0, Witness);
+  const others = upTo(2).map(() => system.spawn(1, Taker));
+  for (const other of others) system.on(1, witness).tell.watch({ other });
+  await system.settle();
+  next.task = () => {
+    system.on(0, witness).tell.note();
+    for (const other of others) system.exit(other, 'killed');
+    system.step(1);
+  };
+  onEnd = () => {
+    onEnd = () => takes([2])(near);
+    system.exit(witness, 'killed');
+    system.on(1, witness).tell.note();
+    takes([1])(far);
+  };
+  system.spawn(0, Sender).tell.run({ to: taker });
+  await system.settle();
+  expect(seen).toEqual([1, 2]);
+});
+
+test('RUN-QUEUE-3: an actor that a drain puts on the top is not lost', async () => {
+  const { system, taker, far, mail } = await start();
+  const [sender, child] = [system.spawn(0, Sender), system.spawn(0, Taker)];
+  // As of an actor that had its first turn by a stale entry of its index.
+  mail.words[system.main.blockOf(taker.id.index) + ActorBlock.plain.isNew] = 1;
+  next.task = (to) => {
+    takes([1, 2])(to);
+    takes([3])(system.on(1, child));
+    takes([4])(far);
+  };
+  sender.tell.run({ to: child });
+  await system.settle();
+  expect(seen).toEqual([1, 2, 3, 4]);
+});
+
+test('HANDOFF-1: who has made a hand-off gets the mail that it has drained', async () => {
+  const { system, taker, far, mail } = await start();
+  const [first, second] = upTo(2).map(() => system.spawn(0, Sender));
+  next.task = () => undefined;
+  for (const sender of [first, second]) system.on(1, sender).tell.run({ to: far });
+  await system.settle();
+  const tasks: Task[] = [
+    (to) => system.on(0, second).tell.run({ to }),
+    (to) => {
+      takes([1])(to);
+      system.on(1, second).tell.run({ to: far });
+      mail.ring.drain();
+    },
+    takes([2]),
+  ];
+  next.task = (to) => tasks.shift()?.(to);
+  first.tell.run({ to: taker });
+  await system.settle();
+  expect(seen).toEqual([1, 2]);
 });

@@ -68,6 +68,11 @@ export class MailRing {
     else if (this.mayAdmit(block)) words[block + RING] = mail.thread;
   }
 
+  /** Before this thread takes a credit of its actor (RING-3). */
+  beforeCredit(block: number): void {
+    if (this.words[block + localDebt] >= this.mail.ringLimit) this.exclude(block);
+  }
+
   /** Afterwards all mail of this worker's actor is in its list or its stack (RING-1). */
   exclude(block: number): void {
     if (this.words[block + RING] === 0) return;

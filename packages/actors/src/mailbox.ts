@@ -160,7 +160,7 @@ export class Mailboxes {
       throw hasEnded(this.describe(low));
     const local = words[block + OWNER] === this.thread;
     if (local) {
-      if (words[block + LOCAL_DEBT] >= this.ringLimit) this.ring.exclude(block);
+      this.ring.beforeCredit(block);
       if (words[block + LOCAL_DEBT] >= this.localHalf && !this.pullCredits(block))
         throw mailboxFull(this.describe(low), this.localHalf + this.remoteHalf);
       words[block + LOCAL_DEBT] += 1;

@@ -125,7 +125,9 @@ export function deliver(thread: ActorThread, slot: number, low: number, high: nu
   mail.stamp.write(at);
   words[at + FROM_LOW] = low;
   words[at + FROM_LOW + 1] = high;
-  words[thread.blockOf(low) + LOCAL_DEBT] += 1;
+  const block = thread.blockOf(low);
+  mail.ring.beforeCredit(block);
+  words[block + LOCAL_DEBT] += 1;
   mail.send(low, slot);
 }
 

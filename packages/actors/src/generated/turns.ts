@@ -245,7 +245,8 @@ function endOf({ threadBlock }: Mailboxes): string {
 /**
  * Takes `index` from the front or the top (RUN-QUEUE-2, -3), if its turn is a usual one and the
  * worker has nothing else to do. Turns of another behaviour are called from here, one call deep: a
- * dialogue of two then costs one direct call a round.
+ * dialogue of two then costs one direct call a round. A refill may push to the top (RING-4), so an
+ * actor there that needs one is left to the worker.
  */
 function nextOf(mail: Mailboxes, behaviour: number): string {
   const { isLookDue, stealRequest } = threadOf(mail);
@@ -264,7 +265,10 @@ function nextOf(mail: Mailboxes, behaviour: number): string {
     const block = ${blockOf(mail, 'index')};
     if (${actor.owner} !== ${mail.thread} || ${actor.phase} !== ${Phase.running} ||
       (${actor.epoch} | ${actor.activation}) !== 0) return ${NOBODY};
-    if (${actor.remoteStack} !== 0) mail.refill(block);
+    if (${actor.remoteStack} !== 0) {
+      if (top >= 0) return ${NOBODY};
+      mail.refill(block);
+    }
     if (${SIGNALS} !== 0) return ${NOBODY};
     const behaviour = ${actor.behaviour};
     if (top < 0) ${own.frontHead} = position + 1;

@@ -27,7 +27,7 @@ const BLOCK_WORDS = ActorBlock.size / 4;
 const INDEX_MASK = 2 ** 20 - 1;
 const { idLow: ID_LOW, idHigh: ID_HIGH, owner: OWNER, phase: PHASE } = ActorBlock.word;
 const { activation: ACTIVATION, behaviour: BEHAVIOUR, epoch: EPOCH } = ActorBlock.plain;
-const { isNew: IS_NEW } = ActorBlock.plain;
+const { isNew: IS_NEW, mailboxTail: MAILBOX_TAIL } = ActorBlock.plain;
 const { remoteStack: REMOTE_STACK, signals: SIGNALS } = ActorBlock.word;
 const SIGNALLED = SIGNAL_BITS_MASK;
 const { handoffLow, inHand, isLookDue, stealRequest, turnActor, turnSequence } = ThreadBlock.word;
@@ -173,12 +173,16 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
     return true;
   }
 
-  /** SCHEDULER-3. */
+  /** SCHEDULER-3, also of the mail that comes in while signals are handled (RING-4). */
   private outlivesSignals(index: number, block: number): boolean {
     const { thread } = this.home;
     const [low, high] = [thread.words[block + ID_LOW], thread.words[block + ID_HIGH]];
-    this.lives.signals(index, block);
-    return thread.isRunning(low, high);
+    for (let newest = -1; newest !== thread.words[block + MAILBOX_TAIL];) {
+      newest = thread.words[block + MAILBOX_TAIL];
+      this.lives.signals(index, block);
+      if (!thread.isRunning(low, high)) return false;
+    }
+    return true;
   }
 
   /** Lets a generator handler go on (STEPS-1). */

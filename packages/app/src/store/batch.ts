@@ -21,15 +21,17 @@ export function fillBatch(store: Store, order: SampleOrder, step: number): void 
   }
 }
 
-/** Both lie in one arena: one view of it copies all rows, without a view for each. */
+/** By a Buffer's `fill`, which is a memcpy: typed arrays copy shared memory word by word. */
 function copyRows(from: Int32Array, to: Int32Array, chosen: ArrayLike<number>): void {
-  const words = new Int32Array(from.buffer);
-  const source = from.byteOffset / 4;
-  const target = to.byteOffset / 4;
-  const size = to.length / chosen.length;
+  const source = new Uint8Array(from.buffer, from.byteOffset, from.byteLength);
+  const target = Buffer.from(to.buffer, to.byteOffset, to.byteLength);
+  const rowBytes = to.byteLength / chosen.length;
   for (let row = 0; row < chosen.length; row += 1) {
-    const first = source + (chosen[row] ?? 0) * size;
-    if (size === 1) to[row] = words[first] ?? 0;
-    else words.copyWithin(target + row * size, first, first + size);
+    const sample = chosen[row] ?? 0;
+    if (to.length === chosen.length) to[row] = from[sample] ?? 0;
+    else {
+      const bytes = source.subarray(sample * rowBytes, (sample + 1) * rowBytes);
+      target.fill(bytes, row * rowBytes, (row + 1) * rowBytes);
+    }
   }
 }

@@ -48,6 +48,7 @@ Napi::Object initialize(Napi::Env env, Napi::Object exports) {
       method("run", binding::run),
       method("level", binding::level),
       method("levels", binding::levels),
+      method("runsAmx", binding::runsAmx),
       method("forceLevel", binding::forceLevel),
       method("setThreads", binding::setThreads),
       method("usage", binding::usage),

@@ -125,6 +125,14 @@ napi_value level(napi_env env, napi_callback_info info) {
   return text(env, call.environment->engine.level->name);
 }
 
+napi_value runsAmx(napi_env env, napi_callback_info info) {
+  Call<0> call(env, info);
+  const bool isBest = call.environment->engine.level == &cpu::availableLevels().levels[0];
+  napi_value result = nullptr;
+  napi_get_boolean(env, isBest && cpu::amxKernels() != nullptr, &result);
+  return result;
+}
+
 napi_value levels(napi_env env, napi_callback_info) {
   const cpu::Levels& available = cpu::availableLevels();
   napi_value result = nullptr;

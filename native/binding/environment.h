@@ -51,6 +51,7 @@ napi_value registerArena(napi_env env, napi_callback_info info);
 napi_value run(napi_env env, napi_callback_info info);
 napi_value level(napi_env env, napi_callback_info info);
 napi_value levels(napi_env env, napi_callback_info info);
+napi_value runsAmx(napi_env env, napi_callback_info info);
 napi_value forceLevel(napi_env env, napi_callback_info info);
 napi_value setThreads(napi_env env, napi_callback_info info);
 napi_value usage(napi_env env, napi_callback_info info);

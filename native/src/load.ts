@@ -17,6 +17,7 @@ export interface Addon {
   run(words: Int32Array, length: number): void;
   level(): string;
   levels(): string[];
+  runsAmx(): boolean;
   forceLevel(level: string): void;
   setThreads(threads: number, spins: boolean, lends: boolean): void;
   usage(): { environments: number; devices: number; workspaceBytes: number };
@@ -32,7 +33,7 @@ export interface Addon {
 }
 
 /** The program format (native/core/cpu/program.h) that this package goes with. */
-const FORMAT_VERSION = 14;
+const FORMAT_VERSION = 15;
 
 const FIX =
   'build it with `npm run build:addon -w @ganglion/native` ' +

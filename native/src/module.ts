@@ -19,6 +19,11 @@ export interface CpuKernels {
   readonly level: string;
   /** Instruction sets that this machine runs, best first; the last is 'scalar'. */
   readonly levels: readonly string[];
+  /**
+   * Whether programs may ask for products of bf16 on AMX: the machine has it, and no lower level is
+   * forced. Asks the system for its registers, for the whole process.
+   */
+  runsAmx(): boolean;
   /** Uses another instruction set from now on. @throws RangeError NATIVE_LEVEL_UNKNOWN */
   forceLevel(level: string): void;
   /**
@@ -181,6 +186,7 @@ function moduleOf(addon: Addon, environment: Environment): NativeModule {
       return addon.level();
     },
     levels: Object.freeze(addon.levels()),
+    runsAmx: addon.runsAmx,
     forceLevel: addon.forceLevel,
     setThreads(threads, oversubscribe, lends = false): void {
       checkThreads(threads, oversubscribe);

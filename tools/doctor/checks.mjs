@@ -32,6 +32,7 @@ export function cpuLevels(flags) {
   if (flags.has('avx2') && flags.has('fma')) levels.push('AVX2 + FMA');
   if (flags.has('avx512f')) levels.push('AVX-512');
   if (flags.has('avx512_bf16')) levels.push('AVX-512 BF16');
+  if (flags.has('amx_bf16')) levels.push('AMX');
   if (flags.has('asimd')) levels.push('NEON');
   return levels.length === 0 ? undefined : levels.join(', ');
 }

@@ -34,6 +34,7 @@ export function capabilities(root) {
   const flags = cpuFlags();
   const present = {
     addon: isAddonBuilt(root),
+    amx: flags.has('amx_bf16'),
     avx2: flags.has('avx2') && flags.has('fma'),
     avx512: flags.has('avx512f'),
     avx512bf16: flags.has('avx512_bf16'),

@@ -1,8 +1,9 @@
 // NUMERICS-N1 of products of bf16 factors: on every level the bits of the chain that
-// bf16_matmul.inc states.
+// bf16_matmul.inc states. NUMERICS-N2: on AMX, and on plain tiles, those of amx_matmul.inc.
 #include <algorithm>
 
 #include "testing/check.h"
+#include "testing/plain_tiles.h"
 
 using namespace ganglion::cpu;
 using namespace ganglion::testing;
@@ -116,20 +117,40 @@ std::vector<float> runPacked(const Level& level, const Product& p, const Data& d
 
 float flushed(float x) { return std::fabs(x) < 0x1p-126f ? std::copysign(0.0f, x) : x; }
 
-std::vector<float> chains(const Product& p, const Data& data) {
+// Calls each(level, whether it has the order of AMX).
+template <typename Each>
+void forEachKernel(Each each) {
+  forEachLevel([&](const Level& level) { each(level, false); });
+  KernelTable table = kScalarKernels;
+  table.bf16Matmul = plain_tiles::amxMatmul;
+  each(Level{"plain tiles", &table}, true);
+  if (amxKernels() == nullptr) return;
+  table.bf16Matmul = amxKernels()->matmul;
+  each(Level{"amx", &table}, true);
+}
+
+std::vector<float> chains(const Product& p, const Data& data, bool isAmx) {
   const auto a = [&](int64_t i, int64_t k) {
-    if (k == p.k) return 0.0f;
+    if (k >= p.k) return 0.0f;
     return flushed(widened(data.a[static_cast<size_t>(p.transposeA ? k * p.m + i : i * p.k + k)]));
   };
   const auto b = [&](int64_t k, int64_t j) {
-    if (k == p.k) return 0.0f;
+    if (k >= p.k) return 0.0f;
     return flushed(widened(data.b[static_cast<size_t>(p.transposeB ? j * p.k + k : k * p.n + j)]));
   };
   std::vector<float> out;
   for (int64_t i = 0; i < p.m; i++) {
     for (int64_t j = 0; j < p.n; j++) {
       float sum = 0;
-      for (int64_t k = 0; k < p.k; k += 2) {
+      for (int64_t step = 0; isAmx && step < p.k; step += 32) {
+        float even = 0, odd = 0;
+        for (int64_t k = step; k < step + 32; k += 2) {
+          even = flushed(std::fma(a(i, k), b(k, j), even));
+          odd = flushed(std::fma(a(i, k + 1), b(k + 1, j), odd));
+        }
+        sum = flushed(sum + flushed(even + odd));
+      }
+      for (int64_t k = 0; !isAmx && k < p.k; k += 2) {
         sum = flushed(std::fma(a(i, k + 1), b(k + 1, j), sum));
         sum = flushed(std::fma(a(i, k), b(k, j), sum));
       }
@@ -142,8 +163,9 @@ std::vector<float> chains(const Product& p, const Data& data) {
 }
 
 void checkProduct(const Product& p, const Data& data) {
-  const std::vector<float> expected = chains(p, data);
-  forEachLevel([&](const Level& level) {
+  const std::vector<float> orders[] = {chains(p, data, false), chains(p, data, true)};
+  forEachKernel([&](const Level& level, bool isAmx) {
+    const std::vector<float>& expected = orders[isAmx];
     const bool isEqual = CHECK(differing(run(level, p, data, 0, p.m), expected) == 0) &&
                          CHECK(differing(runPacked(level, p, data, 0), expected) == 0) &&
                          CHECK(differing(runPacked(level, p, data, 1), expected) == 0);
@@ -174,13 +196,18 @@ void blocks() {
   allForms(97, 49, 515);
   allForms(101, 50, 1030);
   allForms(5, 1061, 4);
+  // Of AMX: columns 1152, or 576 where k is above 512; panels in place where k is whole steps.
+  for (const Product& p : {Product{3, 1170, 64, false, false, true, true},
+                           Product{2, 590, 543, true, true, true, false}}) {
+    checkProduct(p, dataOf(p));
+  }
 }
 
 // A batch run in parts gives the bits of the whole.
 void splits() {
   const Product p{131, 47, 300, true, false, true, true};
   const Data data = dataOf(p);
-  forEachLevel([&](const Level& level) {
+  forEachKernel([&](const Level& level, bool) {
     const std::vector<float> whole = run(level, p, data, 0, p.m);
     for (int64_t cut : {1, 8, 65, 130}) {
       std::vector<float> parts = run(level, p, data, 0, cut);
@@ -218,7 +245,7 @@ void subnormalsStay() {
   const Product p{2, 3, 4, false, false, false, false};
   const Data data = dataOf(p);
   volatile float least = 1e-42f;
-  forEachLevel([&](const Level& level) {
+  forEachKernel([&](const Level& level, bool) {
     run(level, p, data, 0, p.m);
     CHECK(least * 2.0f > 0);
   });

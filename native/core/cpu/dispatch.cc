@@ -2,6 +2,12 @@
 
 #include <cstring>
 
+#ifdef GANGLION_AMX
+#include <cpuid.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#endif
+
 namespace ganglion::cpu {
 namespace {
 
@@ -19,6 +25,18 @@ const KernelTable& avx512Bf16Kernels() {
     return kernels;
   }();
   return table;
+}
+#endif
+
+#ifdef GANGLION_AMX
+// CPUID leaf 7, and ARCH_REQ_XCOMP_PERM for XTILEDATA (Linux, Documentation/arch/x86/xstate.rst).
+bool obtainAmx() {
+  constexpr unsigned kBf16AndTile = 1u << 22 | 1u << 24;
+  constexpr long kRequestPermission = 0x1023, kTileData = 18;
+  unsigned eax, ebx, ecx, edx;
+  return runsAvx512Bf16() && __get_cpuid_count(7, 0, &eax, &ebx, &ecx, &edx) != 0 &&
+         (edx & kBf16AndTile) == kBf16AndTile &&
+         syscall(SYS_arch_prctl, kRequestPermission, kTileData) == 0;
 }
 #endif
 
@@ -46,6 +64,14 @@ Levels detect() {
 const Levels& availableLevels() {
   static const Levels levels = detect();
   return levels;
+}
+
+const Bf16KernelTable* amxKernels() {
+#ifdef GANGLION_AMX
+  static const bool runs = obtainAmx();
+  if (runs) return &kAmxKernels;
+#endif
+  return nullptr;
 }
 
 const Level* findLevel(const char* name) {

@@ -23,4 +23,8 @@ const Levels& availableLevels();
 // Null for a level that this machine cannot run.
 const Level* findLevel(const char* name);
 
+// Null where this machine does not run AMX-BF16. The first call asks the system for its registers,
+// for the whole process: stacks of signal handlers need 8 KiB more from then on.
+const Bf16KernelTable* amxKernels();
+
 }  // namespace ganglion::cpu

@@ -68,6 +68,8 @@ struct ProductTask {
   Poll poll;
   // b is packed in panels from its first column on, of bf16 only.
   bool packed = false;
+  // Of bf16 only: it is for the kernel of AMX.
+  bool amx = false;
   // Of f32 only: out holds the chains of earlier k, which go on.
   bool resumes = false;
   // Of f32 only.
@@ -244,6 +246,10 @@ struct MapTask {
 
 inline constexpr int64_t kMapScratchFloats = 8192;
 
+// Every level has that much, which the kernel of AMX uses beside any.
+inline constexpr int64_t kPackAFloatsMin = 32 * 1024;
+inline constexpr int64_t kPackBFloatsMin = 512 * 1024;
+
 struct KernelTable {
   int64_t packAFloats;
   int64_t packBFloats;
@@ -282,6 +288,7 @@ struct Bf16KernelTable {
 
 extern const KernelTable kScalarKernels;
 #if defined(__x86_64__)
+extern const Bf16KernelTable kAmxKernels;
 extern const Bf16KernelTable kAvx512Bf16Kernels;
 extern const KernelTable kAvx2Kernels;
 extern const KernelTable kAvx512Kernels;

@@ -6,6 +6,7 @@ constexpr int64_t kBlockColumns = 1024;
 constexpr int64_t kMaxPanelColumns = kMaxVectors * kW;
 constexpr int64_t kPackAFloats = kBlockRows * kBlockDepth + kTransposeBlock;
 constexpr int64_t kPackBFloats = (kBlockColumns + kMaxPanelColumns) * kBlockDepth + kTransposeBlock;
+static_assert(kPackAFloats >= kPackAFloatsMin && kPackBFloats >= kPackBFloatsMin);
 
 // One block: rows [row, row + rows), columns [column, ...), k in [depthAt, depthAt + depth).
 struct Block {

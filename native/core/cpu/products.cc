@@ -14,7 +14,8 @@ constexpr double kLeastProductWork = 100;
 void runProduct(const KernelTable& kernels, const MatmulTask& task) { kernels.matmul(task); }
 
 void runProduct(const KernelTable& kernels, const Bf16MatmulTask& task) {
-  kernels.bf16Matmul(task);
+  if (task.amx) amxKernels()->matmul(task);
+  else kernels.bf16Matmul(task);
 }
 
 // The block that a piece is of a whole product.
@@ -63,6 +64,7 @@ ProductTask<Element> matmulTask(const Engine& engine, const Op& op) {
       .packB = nullptr,
       .poll = {},
       .packed = packed,
+      .amx = (op.flags & kAmx) != 0,
       .residual = op.operands[3] == -1 ? nullptr : operand(program, op, 3).f32(),
   };
 }

@@ -20,6 +20,7 @@
 //   operations, in execution order: kind, words of this operation, then the fields
 //     matmul               a, b, out, bias or -1, residual or -1, flags (MatmulFlag)
 //                          a residual has the shape of out and is added last; of f32 factors only
+//                          kAmx is for factors of bf16, on a machine that runs it
 //     pack                 b, out, transposeB (0 or 1)
 //     batchMatmul          a, b, out, flags (kTransposeA, kTransposeB)
 //     shardMatmul          a, b, out, sum (0 or 1), edge count, edges
@@ -73,7 +74,7 @@
 namespace ganglion::cpu {
 
 inline constexpr int32_t kMagic = 0x47505247;
-inline constexpr int32_t kVersion = 14;
+inline constexpr int32_t kVersion = 15;
 inline constexpr int32_t kHeaderWords = 8;
 inline constexpr int32_t kValueWords = 16;
 inline constexpr int32_t kMaxRank = 8;
@@ -97,7 +98,7 @@ inline constexpr uint64_t kMaxElements = (1u << 30) - 1;
 
 enum DType : int32_t { kF32 = 0, kI32 = 1, kU8 = 2, kBf16 = 3, kF16 = 4, kBool = 5 };
 
-enum MatmulFlag : int32_t { kTransposeA = 1, kTransposeB = 2, kRelu = 4, kPacked = 8 };
+enum MatmulFlag : int32_t { kTransposeA = 1, kTransposeB = 2, kRelu = 4, kPacked = 8, kAmx = 16 };
 
 // Columns of a panel of a packed factor.
 inline constexpr int32_t kPanelColumns = 48;

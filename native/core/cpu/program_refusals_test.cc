@@ -27,7 +27,7 @@ void headers() {
   refuses(words, "the words are no program: magic is 0x1");
   words[0] = kMagic;
   words[1] = kVersion + 1;
-  refuses(words, "format 15, known is 14");
+  refuses(words, "format 16, known is 15");
   words[1] = kVersion;
   words[2] = -1;
   refuses(words, "-1 values, the limit is 65536");
@@ -183,6 +183,8 @@ void operations() {
           "operation 0 (matmul): k is 3 in a and 2 in b");
   refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {0, 1, 2, -1, -1, 8}),
           "operation 0 (matmul): flags 0x8");
+  refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {0, 1, 2, -1, -1, kAmx}),
+          "operation 0 (matmul): flags 0x10");
   refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}, {3}}, {0, 1, 2, 3, -1, 0}),
           "operation 0 (matmul): value 3: size 3 of axis 0, not 2");
   refuses(oneOp(OpKind::matmul, {{2, 3}, {3, 2}, {2, 2}}, {0, 1, -1, 2, -1, 0}),

@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "map_loop.h"
+#include "dispatch.h"
 #include "shape_check.h"
 
 namespace ganglion::cpu {
@@ -71,13 +72,17 @@ bool ShapeCheck::check() {
 }
 
 bool ShapeCheck::matmulShapes() {
-  constexpr int32_t kKnown = kTransposeA | kTransposeB | kRelu | kPacked;
+  constexpr int32_t kKnown = kTransposeA | kTransposeB | kRelu | kPacked | kAmx;
   if ((op_.flags & ~kKnown) != 0) return refusal_.because("flags %#x", op_.flags);
   const bool ta = (op_.flags & kTransposeA) != 0;
   const bool tb = (op_.flags & kTransposeB) != 0;
   const int32_t dtype = at(0).dtype == kBf16 ? kBf16 : kF32;
   const bool packed = (op_.flags & kPacked) != 0;
   if (packed && (tb || dtype != kBf16)) return refusal_.because("flags %#x", op_.flags);
+  if ((op_.flags & kAmx) != 0) {
+    if (dtype != kBf16) return refusal_.because("flags %#x", op_.flags);
+    if (amxKernels() == nullptr) return refusal_.because("this machine does not run AMX");
+  }
   if (!(ta ? matrix(0, dtype) : rows(0, dtype, 2))) return false;
   if (packed && at(4).rank == 0) return refusal_.because("out of rank 0");
   if (!packed && !matrix(1, dtype)) return false;

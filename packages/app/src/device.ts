@@ -4,8 +4,8 @@
  *
  * `?driver=NAME&module=<URL>` is the first device of a driver, with `bf16` for a run that has
  * such products. Without it the backend is the cpu:
- * `?native=<URL>` names the kernels to inject, with `threads=N`, `oversubscribe` and `lends` as
- * `cpu` takes them; without them it runs WebAssembly and TypeScript (decision 0003).
+ * `?native=<URL>` names the kernels to inject, with `threads=N`, `oversubscribe`, `lends` and `amx`
+ * as `cpu` takes them; without them it runs WebAssembly and TypeScript (decision 0003).
  */
 import { cpu } from '@ganglion/gpu';
 import type { BackendFactory } from '@ganglion/gpu/contract';
@@ -22,6 +22,7 @@ async function cpuDevice(): Promise<BackendFactory> {
     threads: Number(searchParams.get('threads') ?? 1),
     oversubscribe: searchParams.has('oversubscribe'),
     lends: searchParams.has('lends'),
+    amx: searchParams.has('amx'),
   });
 }
 

@@ -133,6 +133,8 @@ export interface NativeKernels {
   readonly level: string;
   /** Levels that this machine can run, best first. */
   readonly levels: readonly string[];
+  /** Whether programs may ask for products of bf16 on AMX; left out, they may not. */
+  runsAmx?(): boolean;
   /** @throws RangeError for a level that this machine cannot run. */
   forceLevel(level: string): void;
   /**

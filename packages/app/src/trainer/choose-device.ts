@@ -118,19 +118,22 @@ function installed(specifier: string, from: string, device: DriverName): string 
 }
 
 async function chooseCpu(request: DeviceRequest): Promise<ChosenDevice> {
-  const { native, module, threads, oversubscribe, lends } = request;
+  const { native, module, threads, oversubscribe, lends, hasBf16 } = request;
   if (native === false) return plain(threads, undefined);
   try {
     const url = resolveModule(native ?? DEFAULT_NATIVE, module);
-    const { level } = await loadKernels(url);
+    const kernels = await loadKernels(url);
+    const usesAmx = hasBf16 && kernels.runsAmx?.() === true;
     const device = new URL('../device.js', import.meta.url);
     device.searchParams.set('native', url);
     if (threads > 1) device.searchParams.set('threads', String(threads));
     if (oversubscribe) device.searchParams.set('oversubscribe', 'true');
     if (lends) device.searchParams.set('lends', 'true');
+    if (usesAmx) device.searchParams.set('amx', 'true');
     const backend = { module: device.href, name: FACTORY };
-    const title = `native ${level}${threads === 1 ? '' : ` on ${threads} threads`}`;
-    return { ...CPU, backend, title, profile: 'fma-f32', note: undefined };
+    const title = `native ${kernels.level}${threads === 1 ? '' : ` on ${threads} threads`}`;
+    const profile = usesAmx ? 'fma-f32+amx-bf16' : 'fma-f32';
+    return { ...CPU, backend, title, profile, note: undefined };
   } catch (error) {
     const line = firstLine(error);
     if (native === undefined && !isChoice(error)) {

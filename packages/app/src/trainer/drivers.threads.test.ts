@@ -10,6 +10,7 @@ import type { RunEvent, TrainingDefinition, TrainOptions, TrainResult } from '@g
 import { referenceRun } from '@ganglion/app/testing';
 import type { NativeDriver } from '@ganglion/gpu/kernels';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { loadKernels } from '../native-module.js';
 
 /** `train` on the devices of this machine's drivers. Where there are none, they are skipped. */
 
@@ -119,13 +120,15 @@ it.for(['cpu', 'cuda'] as const)(
     const definition = { ...bf16Gpt, precision: 'f32' } as const;
     const { losses } = await referenceRun({ definition, kernels: 1, steps: 3 });
     expect(losses[2]).toBeLessThan(0.9 * (losses[0] ?? 0));
+    const hasAmx = (await loadKernels('@ganglion/native')).runsAmx?.() === true;
+    const ofCpu = hasAmx ? 'fma-f32+amx-bf16' : 'fma-f32';
     const hashes = new Set<string | undefined>();
     for (const [at, workers] of [1, 1, 2].entries()) {
       const name = `bf16-${device}-${at}`;
       const { result, events } = await run({ name, device, workers, epochs: 3 }, BF16_GPT);
       expect(events.flatMap((event) => (event.kind === 'progress' ? [event.progress.loss] : [])))
         .toEqual(losses.map((loss) => expect.closeTo(loss, 2)));
-      expect(result.summary?.profile).toBe(device === 'cuda' ? 'fma-f32+sm_90-bf16' : 'fma-f32');
+      expect(result.summary?.profile).toBe(device === 'cuda' ? 'fma-f32+sm_90-bf16' : ofCpu);
       hashes.add(result.summary?.weightsHash);
     }
     expect(hashes.size).toBe(1);

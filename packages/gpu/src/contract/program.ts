@@ -109,7 +109,7 @@ export type Op =
    * the later first, each step rounded once, and the last alone with a later one of 0 · 0; every
    * number below 2^-126 counts as 0, among factors, sums and the bias. So do the instructions of
    * AVX-512-BF16, and every backend of the same contract gives these bits, unless its numeric
-   * profile names a `Tuning`: matrix units sum in their own order, and may keep small numbers.
+   * profile names a `Tuning` or AMX: matrix units sum in their own order, and may keep small ones.
    * One case is open: a step whose exact sum is short of 2^-126 in size by at most 2^-150 gives
    * 2^-126 or 0, as processors differ in whether they round a number before they find it small.
    *

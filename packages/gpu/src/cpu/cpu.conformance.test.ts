@@ -12,16 +12,18 @@ type Subject = readonly [name: string, factory: BackendFactory | string];
 async function nativeSubjects(): Promise<readonly Subject[]> {
   const kernels = await nativeKernels();
   if (typeof kernels === 'string') return [['cpu on native kernels', kernels]];
-  return kernels.levels.map((level) => [
-    `cpu on native kernels, ${level}`,
+  const subject = (level: string, amx: boolean): Subject => [
+    `cpu on native kernels, ${level}${amx ? ' and AMX' : ''}`,
     Object.assign(
       (components: Parameters<BackendFactory>[0]) => {
         kernels.forceLevel(level);
-        return cpu({ kernels })(components);
+        return cpu({ kernels, amx })(components);
       },
       { backendName: 'cpu' },
     ),
-  ]);
+  ];
+  const levels = kernels.levels.map((level) => subject(level, false));
+  return kernels.runsAmx?.() === true ? [...levels, subject(kernels.level, true)] : levels;
 }
 
 const subjects: readonly Subject[] = [

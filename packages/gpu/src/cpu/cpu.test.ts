@@ -35,7 +35,7 @@ test('cpu says what it is, without and with native kernels', () => {
 
 test('options that cpu does not have are refused', () => {
   expect(resolveCpuOptions()).toEqual({
-    kernels: undefined, wasm: true, threads: 1, oversubscribe: false, lends: false,
+    kernels: undefined, wasm: true, threads: 1, oversubscribe: false, lends: false, amx: false,
   });
   const options: object = { lanes: 4 };
   expect(() => cpu(options)).toThrow(

@@ -65,7 +65,8 @@ function partsOf(
   const scratch = new Scratch<Memory>((sizeBytes) => memory.take(sizeBytes));
   const usesWasm = kernels === undefined && wasm && canRunWasm();
   const plain = usesWasm ? new WasmKernels({ arenas, scratch }) : plainKernels;
-  const capabilities = capabilitiesOf(kernels);
+  const usesAmx = options.amx && kernels?.runsAmx?.() === true;
+  const capabilities = capabilitiesOf(kernels, usesAmx);
   return {
     name: 'cpu',
     info: Object.freeze({
@@ -86,19 +87,20 @@ function partsOf(
     createRunner: (program: Program): CpuRunner =>
       kernels === undefined
         ? createPlainRunner(program, plain)
-        : createNativeRunner(program, kernels),
+        : createNativeRunner(program, kernels, usesAmx),
     synchronize: () => {}, // a launch returns when it is done
     close: () => {},
   };
 }
 
-function capabilitiesOf(kernels: NativeKernels | undefined): BackendCapabilities {
+function capabilitiesOf(kernels: NativeKernels | undefined, usesAmx: boolean): BackendCapabilities {
+  const native = usesAmx ? 'fma-f32+amx-bf16' : 'fma-f32';
   return Object.freeze({
     dtypes: DTYPES,
     ops: OP_KINDS,
     threads: 'owner' as const,
     hostMemory: true,
-    numericProfile: kernels === undefined ? 'plain-f32' : 'fma-f32',
+    numericProfile: kernels === undefined ? 'plain-f32' : native,
   });
 }
 

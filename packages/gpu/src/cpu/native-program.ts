@@ -31,7 +31,7 @@ interface NativeFormat {
   readonly maxOps: number;
   readonly dtypes: Readonly<Record<DType, number>>;
   readonly matmulFlags: Readonly<
-    Record<'transposeA' | 'transposeB' | 'relu' | 'packed', number>
+    Record<'transposeA' | 'transposeB' | 'relu' | 'packed' | 'amx', number>
   >;
   readonly ops: Readonly<Record<Op['kind'], number>>;
   readonly functions: Readonly<Record<StripFunction, number>>;
@@ -40,7 +40,7 @@ interface NativeFormat {
 /** The numbers of the format. native-program.test.ts compares them with program.h. */
 export const NATIVE_FORMAT: NativeFormat = Object.freeze({
   magic: 0x47505247,
-  version: 14,
+  version: 15,
   headerWords: 8,
   valueWords: 16,
   maxRank: 8,
@@ -50,7 +50,7 @@ export const NATIVE_FORMAT: NativeFormat = Object.freeze({
   maxValues: 65_536,
   maxOps: 65_536,
   dtypes: Object.freeze({ f32: 0, i32: 1, u8: 2, bf16: 3, f16: 4, bool: 5 }),
-  matmulFlags: Object.freeze({ transposeA: 1, transposeB: 2, relu: 4, packed: 8 }),
+  matmulFlags: Object.freeze({ transposeA: 1, transposeB: 2, relu: 4, packed: 8, amx: 16 }),
   ops: Object.freeze({
     matmul: 1,
     shardMatmul: 2,
@@ -113,8 +113,8 @@ const NONE = -1;
  * @throws GpuError GPU_NOT_SUPPORTED for more words, values or operations than the addon takes;
  *   rewriting adds values and operations to those that were validated.
  */
-export function encodeProgram(program: Program): Int32Array {
-  const ops = program.ops.map((op) => encodeOp(program, op));
+export function encodeProgram(program: Program, usesAmx = false): Int32Array {
+  const ops = program.ops.map((op) => encodeOp(program, op, usesAmx));
   const strided = program.values.flatMap(({ strides }: StridedValue, id) =>
     (strides === undefined ? [] : [{ id, strides }]));
   const stridesAt = recordOf(program.values.length);
@@ -173,18 +173,20 @@ function encodeValue(words: Int32Array, program: Program, id: ValueId): void {
   words.set(shape, at + VALUE.sizes);
 }
 
-function encodeOp(program: Program, op: Op): readonly number[] {
-  const fields = fieldsOf(program, op);
+function encodeOp(program: Program, op: Op, usesAmx: boolean): readonly number[] {
+  const fields = fieldsOf(program, op, usesAmx);
   return [NATIVE_FORMAT.ops[op.kind], fields.length + 2, ...fields];
 }
 
-function fieldsOf(program: Program, op: Op): readonly number[] {
+function fieldsOf(program: Program, op: Op, usesAmx: boolean): readonly number[] {
   switch (op.kind) {
     case 'matmul': {
       const flags = matmulFlags(op.transposeA, op.transposeB, op.activation === 'relu');
       const packed = op.packed === true ? NATIVE_FORMAT.matmulFlags.packed : 0;
+      const isBf16 = program.values[op.a]?.dtype === 'bf16';
+      const amx = usesAmx && isBf16 ? NATIVE_FORMAT.matmulFlags.amx : 0;
       const { bias = NONE, residual = NONE }: ResidualProduct = op;
-      return [op.a, op.b, op.out, bias, residual, flags | packed];
+      return [op.a, op.b, op.out, bias, residual, flags | packed | amx];
     }
     case 'pack':
       return [op.b, op.out, Number(op.transposeB)];

@@ -17,8 +17,12 @@ const CODES: ReadonlyMap<unknown, GpuErrorCode> = new Map([
 ]);
 
 /** @param program validated. @throws GpuError GPU_NOT_SUPPORTED where its encoding is too long. */
-export function createNativeRunner(program: Program, kernels: NativeKernels): CpuRunner {
-  return runnerOf(program, encodeProgram(program), kernels);
+export function createNativeRunner(
+  program: Program,
+  kernels: NativeKernels,
+  usesAmx = false,
+): CpuRunner {
+  return runnerOf(program, encodeProgram(program, usesAmx), kernels);
 }
 
 function runnerOf(program: Program, words: Int32Array, kernels: NativeKernels): CpuRunner {

@@ -31,6 +31,12 @@ export interface CpuOptions {
    * @default false
    */
   readonly lends?: boolean | undefined;
+  /**
+   * A `matmul` of bf16 runs on Intel's AMX where the native kernels have that. It sums in an order
+   * of its own, so the numeric profile is then 'fma-f32+amx-bf16'.
+   * @default false
+   */
+  readonly amx?: boolean | undefined;
 }
 
 /** Every option, set. */
@@ -40,10 +46,11 @@ export interface ResolvedCpuOptions {
   readonly threads: number;
   readonly oversubscribe: boolean;
   readonly lends: boolean;
+  readonly amx: boolean;
 }
 
 export const cpuDefaults: ResolvedCpuOptions = Object.freeze({
-  kernels: undefined, wasm: true, threads: 1, oversubscribe: false, lends: false,
+  kernels: undefined, wasm: true, threads: 1, oversubscribe: false, lends: false, amx: false,
 });
 
 /** @throws GpuError GPU_OPTION_INVALID */

@@ -29,7 +29,7 @@ const allocator = createAllocator({ arena });
 const addon = process.argv[7] === 'wasm' ? undefined : tryNative();
 const factory = addon === undefined || addon instanceof NativeError
   ? cpu()
-  : cpu({ kernels: addon.kernels, threads });
+  : cpu({ kernels: addon.kernels, threads, amx: bf16 });
 const set = backends(factory)({ arenas: [arena], allocator });
 const backend = set.selectBackend('cpu');
 

@@ -1,0 +1,82 @@
+// amx_matmul.inc on tiles that are plain arrays: it runs on every machine, and sanitizers see what
+// it reads and writes.
+#pragma once
+
+#include <cmath>
+#include <cstring>
+
+#include "cpu/kernels.h"
+
+namespace ganglion::cpu::plain_tiles {
+namespace {
+
+float tiles[8][16][16];
+
+struct TileRegisters {
+  TileRegisters() { memset(tiles, 0xff, sizeof tiles); }
+};
+
+template <int kTile>
+void zeroTile() {
+  memset(tiles[kTile], 0, sizeof tiles[0]);
+}
+
+template <int kTile>
+void loadTile(const float* from, int64_t stride) {
+  for (int r = 0; r < 16; r++) memcpy(tiles[kTile][r], from + r * stride, sizeof tiles[0][0]);
+}
+
+template <int kTile>
+void streamTile(const float* from, int64_t stride) {
+  loadTile<kTile>(from, stride);
+}
+
+template <int kTile>
+void storeTile(float* to, int64_t stride) {
+  for (int r = 0; r < 16; r++) memcpy(to + r * stride, tiles[kTile][r], sizeof tiles[0][0]);
+}
+
+float halfOf(const float& pair, int half) {
+  uint32_t bits;
+  memcpy(&bits, &pair, sizeof bits);
+  bits = bits >> 16 * half << 16;
+  float x;
+  memcpy(&x, &bits, sizeof x);
+  return x;
+}
+
+template <int kSums, int kA, int kB>
+void multiplyTiles() {
+  for (int i = 0; i < 16; i++) {
+    for (int j = 0; j < 16; j++) {
+      float chains[2] = {};
+      for (int k = 0; k < 32; k++) {
+        const float a = halfOf(tiles[kA][i][k / 2], k % 2);
+        chains[k % 2] = std::fma(a, halfOf(tiles[kB][k / 2][j], k % 2), chains[k % 2]);
+      }
+      tiles[kSums][i][j] += chains[0] + chains[1];
+    }
+  }
+}
+
+void interleave(const uint16_t* first, const uint16_t* second, float* to) {
+  for (int j = 0; j < 16; j++) {
+    const uint16_t pair[] = {first[j], second[j]};
+    memcpy(to + j, pair, sizeof pair);
+  }
+}
+
+void transposeVectors(const float* from, int64_t stride, float* to, int64_t toStride) {
+  for (int i = 0; i < 16; i++) {
+    for (int j = 0; j < 8; j++) memcpy(to + j * toStride + i, from + i * stride + j, sizeof(float));
+  }
+}
+
+#include "cpu/poll.inc"
+
+#include "cpu/subnormals.inc"
+
+#include "cpu/amx_matmul.inc"
+
+}  // namespace
+}  // namespace ganglion::cpu::plain_tiles

@@ -17,7 +17,7 @@ endif()
 
 foreach(name cpu/matmul cpu/bf16_matmul cpu/casts cpu/convolutions cpu/shard_matmul cpu/elementary cpu/rows cpu/optimizers cpu/attention
     cpu/map cpu/map_rows cpu/softmax cpu/program cpu/program_refusals cpu/program_fuzz
-    cpu/pieces cpu/interrupt cpu/epilogue
+    cpu/pieces cpu/interrupt cpu/epilogue cpu/trailing_update
     device/device thread/lanes)
   string(REPLACE "/" "_" target "${name}_test")
   add_executable(${target} core/${name}_test.cc)

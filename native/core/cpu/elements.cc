@@ -69,9 +69,15 @@ void runSgd(Engine& engine, const Op& op, const Piece& piece) {
 }
 
 void runAdamw(Engine& engine, const Op& op, const Piece& piece) {
+  engine.level->kernels->adamw(adamwTask(engine, op, piece));
+}
+
+}  // namespace
+
+AdamwTask adamwTask(const Engine& engine, const Op& op, const Piece& piece) {
   const Range part = elementsOf(engine, op, piece);
   const auto at = [&](int index) { return operand(engine.program, op, index).f32() + part.from; };
-  engine.level->kernels->adamw({
+  return {
       .parameter = at(0),
       .gradient = at(1),
       .first = at(2),
@@ -81,10 +87,8 @@ void runAdamw(Engine& engine, const Op& op, const Piece& piece) {
       .nextFirst = at(6),
       .nextSecond = at(7),
       .count = part.size(),
-  });
+  };
 }
-
-}  // namespace
 
 const Operation kMapOperation{loadMap, runMap};
 const Operation kSgdOperation{loadOptimizer, runSgd};

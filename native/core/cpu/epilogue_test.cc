@@ -1,9 +1,8 @@
 // EPILOGUE-1: a product and the map after it leave memory as they do one after the other.
 #include "cpu/epilogue.h"
 
-#include "cpu/operations.h"
 #include "testing/check.h"
-#include "testing/program_words.h"
+#include "testing/fusion.h"
 
 using namespace ganglion::cpu;
 using namespace ganglion::testing;
@@ -28,27 +27,11 @@ void compare(int32_t m, int32_t k, int32_t n, Map map, bool fuses) {
   const uint32_t place = map == Map::overA ? 0 : map == Map::overB ? 1 : 4;
   program.op(OpKind::matmul, {a, b, product, -1, -1, 0});
   program.map(ElementFunction::multiply, {product, other}, program.value({m, n}, 0, at(place)));
-  const std::vector<int32_t> words = program.words();
   const std::vector<float> before = randomFloats(1, 5 * floats);
-  forEachLevel([&](const Level& level) {
-    std::vector<float> memory = before;
-    Engine engine;
-    engine.level = &level;
-    engine.arenas.arenas[0] = {reinterpret_cast<char*>(memory.data()), at(5)};
-    Message message;
-    CHECK(decode(words.data(), words.size(), engine.arenas, &engine.program, &message));
-    CHECK(engine.workspace.reserve(*level.kernels, kMapScratchFloats, 1));
-    CHECK(hasEpilogue(engine.program, 0, 1) == fuses);
-    for (const Op& op : engine.program.ops) operationOf(op.kind).run(engine, op, {0, 1, 0});
-    const std::vector<float> expected = memory;
-    for (const int lanes : {1, 3}) {
-      std::copy(before.begin(), before.end(), memory.begin());
-      CHECK(engine.lanes.resize(lanes, false));
-      CHECK(run(&engine, words.data(), words.size(), &message) == Outcome::done);
-      if (CHECK(differing(memory, expected) == 0)) continue;
-      printf("  %s, %d x %d x %d, map %d\n", level.name, m, k, n, static_cast<int>(map));
-    }
+  const bool isSame = runsAsApart(program, before, [&](const DecodedProgram& decoded) {
+    CHECK(hasEpilogue(decoded, 0, 1) == fuses);
   });
+  if (!isSame) printf("  %d x %d x %d, map %d\n", m, k, n, static_cast<int>(map));
 }
 
 }  // namespace

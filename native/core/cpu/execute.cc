@@ -129,9 +129,11 @@ Outcome runOps(Engine& engine, Message* message) {
     const uint32_t pieces = pieceCount(operation.load(engine, op), lanes);
     // Where the product leaves lanes idle, the map may have work for them.
     const bool fuses = static_cast<int>(pieces) == lanes && hasEpilogue(engine.program, i, pieces);
-    const Op* map = fuses ? &engine.program.ops[++i] : nullptr;
+    const bool updates = lanes == 1 && pieces == 1 && hasTrailingUpdate(engine.program, i);
+    const Op* next = fuses || updates ? &engine.program.ops[++i] : nullptr;
     engine.lanes.share(pieces, [&](uint32_t piece, int lane) {
-      if (fuses) runMatmulAndMap(engine, op, *map, {piece, pieces, lane});
+      if (fuses) runMatmulAndMap(engine, op, *next, {piece, pieces, lane});
+      else if (updates) runShardSumAndUpdate(engine, op, *next, {piece, pieces, lane});
       else operation.run(engine, op, {piece, pieces, lane});
     });
     if (engine.lanes.stopped(0)) return Outcome::interrupted;

@@ -85,6 +85,12 @@ using MatmulTask = ProductTask<float>;
 // The bits of bf16 numbers.
 using Bf16MatmulTask = ProductTask<uint16_t>;
 
+struct AdamwTask {
+  const float *parameter, *gradient, *first, *second, *hyper;
+  float *nextParameter, *nextFirst, *nextSecond;
+  int64_t count;
+};
+
 // out(m,n) = the sum, in the order of a complete binary tree, over `shards` shards, a power of two
 // up to 2^kMaxSumLevels, of a(rows of the shard,m) transposed times b(rows of the shard,n). Shard s
 // has the rows edges[s] to edges[s + 1] of a and b.
@@ -96,6 +102,8 @@ struct ShardMatmulTask {
   int64_t strideA, strideB, strideOut;
   float *packA, *packB;
   Poll poll;
+  // Where not null: is done too. Its gradient is out, whose rows have no gaps.
+  const AdamwTask* update = nullptr;
 };
 
 inline constexpr int kMaxSumLevels = 10;
@@ -198,12 +206,6 @@ struct AttentionGradientTask {
 struct SgdTask {
   const float *parameter, *gradient, *velocity, *hyper;
   float *nextParameter, *nextVelocity;
-  int64_t count;
-};
-
-struct AdamwTask {
-  const float *parameter, *gradient, *first, *second, *hyper;
-  float *nextParameter, *nextFirst, *nextSecond;
   int64_t count;
 };
 

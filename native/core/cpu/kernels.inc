@@ -32,6 +32,8 @@ constexpr bool kPairs = false;
 
 #include "bf16_matmul.inc"
 
+#include "optimizers.inc"
+
 #include "shard_tile.inc"
 
 #include "shard_matmul.inc"
@@ -47,8 +49,6 @@ constexpr bool kPairs = false;
 #include "normalize.inc"
 
 #include "softmax.inc"
-
-#include "optimizers.inc"
 
 #include "map.inc"
 #include "map_rows.inc"

@@ -17,6 +17,10 @@ extern const Operation kBatchMatmulOperation;
 extern const Operation kShardMatmulOperation;
 // A piece of a matmul and of its epilogue.
 void runMatmulAndMap(Engine& engine, const Op& product, const Op& map, const Piece& piece);
+// Whether that operation is a sum of shards' products, and the next an adamw that may run in it.
+bool hasTrailingUpdate(const DecodedProgram& program, size_t index);
+// All of both, as one piece.
+void runShardSumAndUpdate(Engine& engine, const Op& product, const Op& update, const Piece& piece);
 // convolutions.cc
 extern const Operation kConv2dOperation;
 extern const Operation kConv2dGradientOperation;
@@ -50,6 +54,7 @@ extern const Operation kAttentionGradientOperation;
 extern const Operation kMapOperation;
 extern const Operation kSgdOperation;
 extern const Operation kAdamwOperation;
+AdamwTask adamwTask(const Engine& engine, const Op& op, const Piece& piece);
 
 const Operation& operationOf(OpKind kind);
 

@@ -174,7 +174,11 @@ Load loadShardMatmul(const Engine& engine, const Op& op) {
   return productLoad(op.flags != 0 ? 1 : op.shards, m, n, productWork(m, n, a.rows()));
 }
 
-void runShardSum(Engine& engine, const Op& op, const Piece& piece) {
+bool isShardSum(const Op& op) {
+  return op.kind == OpKind::shardMatmul && op.flags != 0 && op.shards > 1;
+}
+
+void runShardSum(Engine& engine, const Op& op, const Piece& piece, const AdamwTask* update) {
   const DecodedProgram& program = engine.program;
   const int64_t m = operand(program, op, 0).columns();
   const int64_t n = operand(program, op, 1).columns();
@@ -193,11 +197,12 @@ void runShardSum(Engine& engine, const Op& op, const Piece& piece) {
       .packA = engine.workspace.packA(piece.lane),
       .packB = engine.workspace.packB(piece.lane),
       .poll = pollOf(engine, piece.lane),
+      .update = update,
   });
 }
 
 void runShardMatmul(Engine& engine, const Op& op, const Piece& piece) {
-  if (op.flags != 0 && op.shards > 1) return runShardSum(engine, op, piece);
+  if (isShardSum(op)) return runShardSum(engine, op, piece, nullptr);
   const DecodedProgram& program = engine.program;
   const Value& a = operand(program, op, 0);
   const Value& b = operand(program, op, 1);
@@ -234,6 +239,29 @@ void runMatmulAndMap(Engine& engine, const Op& product, const Op& map, const Pie
   MatmulTask task = matmulTask<float>(engine, product);
   task.finished = epilogue.finished();
   runShare(engine, task, piece);
+}
+
+bool hasTrailingUpdate(const DecodedProgram& program, size_t index) {
+  constexpr int kGradient = 1, kFirstOut = 5, kOperands = 8;
+  if (index + 1 == program.ops.size()) return false;
+  const Op& product = program.ops[index];
+  const Op& update = program.ops[index + 1];
+  if (!isShardSum(product) || update.kind != OpKind::adamw) return false;
+  const Value& sum = operand(program, product, 2);
+  for (int i = 0; i < kOperands; i++) {
+    const Value& value = operand(program, update, i);
+    const bool isSum = value.data == sum.data && value.elements == sum.elements;
+    if (i == kGradient ? !isSum : overlap(value, sum)) return false;
+    for (int factor = 0; i >= kFirstOut && factor < 2; factor++) {
+      if (overlap(value, operand(program, product, factor))) return false;
+    }
+  }
+  return true;
+}
+
+void runShardSumAndUpdate(Engine& engine, const Op& product, const Op& update, const Piece& piece) {
+  const AdamwTask task = adamwTask(engine, update, piece);
+  runShardSum(engine, product, piece, &task);
 }
 
 const Operation kMatmulOperation{loadMatmul, runMatmul};

@@ -22,6 +22,7 @@ struct ShardSum {
   bool packsOnce;         // b of all shards is packed for a block of columns, else panel by panel
   int64_t rows, columns;  // of a block
   Polling polling;
+  TrailingAdamw* update = nullptr;
 };
 
 inline ShardMatmulTask swapFactors(const ShardMatmulTask& task) {
@@ -107,6 +108,7 @@ inline void chainPanel(ShardSum& sum, const Block& block, int64_t j, int64_t col
     const bool ends = at.depthAt + at.depth == product.k;
     const bool writesOut = out != nullptr && ends && shard == sum.task.shards - 1;
     ShardTile tile{};
+    tile.update = sum.update;
     tile.depth = at.depth;
     tile.aDepth = sum.packsA ? kTileRows : product.strideA;
     tile.b = product.packB + (sum.packsOnce ? j * at.depth : 0);
@@ -124,7 +126,10 @@ inline void chainPanel(ShardSum& sum, const Block& block, int64_t j, int64_t col
       for (int64_t r = shard; out != nullptr && r < rows; r += sum.task.shards) {
         prefetchRow(out + (i + r) * strideOut + kTileColumns, kTileColumns);
       }
-      shardTileOf(rows, wholeVectors(columns) / kW, sum.packsA)(tile, &ahead);
+      const bool updates = kTrails && sum.update != nullptr && sum.update->isDue() && sum.packsA &&
+                           rows == kTileRows && columns == kTileColumns;
+      if (updates) shardTile<kTileRows, kTileVectors, true, kTrails>(tile, &ahead);
+      else shardTileOf(rows, wholeVectors(columns) / kW, sum.packsA)(tile, &ahead);
     }
   });
 }
@@ -161,9 +166,14 @@ inline void sumPanel(ShardSum& sum, const Block& block, int64_t j) {
   }
 }
 
-void shardMatmul(const ShardMatmulTask& given) {
-  if (given.m == 0 || given.n == 0) return;
-  ShardSum sum = sumFor(given);
+// The rows of the output that are whole, once the block has been made up to column `end`.
+inline int64_t wholeRows(const ShardSum& sum, const Block& block, int64_t end) {
+  if (sum.swapped) return end;
+  if (block.column + block.columns < sum.task.n) return 0;
+  return end == sum.task.n ? block.row + block.rows : block.row;
+}
+
+void sumBlocks(ShardSum& sum) {
   const ShardMatmulTask& task = sum.task;
   Block block = packedBlock();
   for (int64_t column = 0; column < task.n; column += sum.columns) {
@@ -178,8 +188,22 @@ void shardMatmul(const ShardMatmulTask& given) {
       for (int64_t shard = 0; sum.packsA && shard < task.shards; shard++) {
         eachDepth(sum, block, shard, packBlockA);
       }
-      for (int64_t j = 0; j < block.columns; j += kTileColumns) sumPanel(sum, block, j);
+      for (int64_t j = 0; j < block.columns; j += kTileColumns) {
+        sumPanel(sum, block, j);
+        const int64_t end = column + lesser(block.columns, j + kTileColumns);
+        if (sum.update != nullptr) sum.update->ready = wholeRows(sum, block, end) * task.strideOut;
+      }
       if (sum.polling.stopped) return;
     }
   }
+}
+
+void shardMatmul(const ShardMatmulTask& task) {
+  if (task.m == 0 || task.n == 0) return;
+  ShardSum sum = sumFor(task);
+  if (task.update == nullptr) return sumBlocks(sum);
+  TrailingAdamw update{{*task.update}};
+  sum.update = &update;
+  sumBlocks(sum);
+  update.finish(sum.polling);
 }

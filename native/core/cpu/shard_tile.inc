@@ -15,6 +15,8 @@ struct RowsAhead {
 };
 
 constexpr int64_t kStepsPerFetch = 8;
+// Narrower levels have no registers to spare for an update.
+constexpr bool kTrails = kW == kLineFloats;
 
 struct ShardTile {
   int64_t depth;
@@ -26,10 +28,11 @@ struct ShardTile {
   int additions;       // entries below that are added, the nearest first
   float* out;
   int64_t outStride;
+  TrailingAdamw* update;  // for a kernel that updates
 };
 
-// kPacked: a is packed in tiles of kRows.
-template <int kRows, int kVectors, bool kPacked>
+// kPacked: a is packed in tiles of kRows. kUpdates: an update goes on between its steps.
+template <int kRows, int kVectors, bool kPacked, bool kUpdates = false>
 void shardTile(const ShardTile& t, RowsAhead* ahead) {
   constexpr int64_t kColumns = kVectors * kW;
   const int64_t aDepth = kPacked ? kRows : t.aDepth;
@@ -45,7 +48,11 @@ void shardTile(const ShardTile& t, RowsAhead* ahead) {
       for (int64_t line = 0; line < kTileColumns; line += kLineFloats) prefetchFar(next + line);
       next += ahead->stride;
     }
-    sums.template extend<kStepsPerFetch, kFetchesPacked>(a, 1, aDepth, b, kColumns);
+#pragma GCC unroll 2
+    for (int half = 0; half < 2; half++) {
+      if (kUpdates && t.update->isDue()) t.update->advance();
+      sums.template extend<kStepsPerFetch / 2, kFetchesPacked>(a, 1, aDepth, b, kColumns);
+    }
   }
   ahead->next = next;
 #pragma GCC unroll 1

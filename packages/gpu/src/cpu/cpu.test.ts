@@ -42,7 +42,7 @@ test('options that cpu does not have are refused', () => {
     expect.objectContaining({
       code: 'GPU_OPTION_INVALID',
       message:
-        'cpu has no option lanes; its options are kernels, wasm, threads, oversubscribe, lends',
+        'cpu has no option lanes; its options are kernels, wasm, threads, oversubscribe, lends, amx',
     }),
   );
 });

@@ -181,23 +181,26 @@ test('RING-5, ACTORS-W4: a worker dies at any access of drains and seals', async
     const other = stage.on(stage.far, await admitted(stage, NEAR), Taker);
     stage.far.thread.mail.slots.stock();
     takes([0])(one);
-    takes([10, 11, 12, 13])(other);
+    takes([20, 21, 22, 23])(other);
     takes([1])(one);
     expect(stage.main.mail.ring.slotsOf(NEAR)).toHaveLength(4);
     stage.die(access);
     await stage.settle();
     if (stage.deaths === 0) return;
-    // Once round the ring, which must still be in use.
+    // Once round the ring, which is in use again two tells after the last death.
     let inRing = 0;
-    for (const n of [2, 3, 4, 5, 6, 7]) {
+    let n = 2;
+    for (let calm = 0; n < 8 || calm < 2; n++) {
+      const { deaths } = stage;
       takes([n])(one);
       inRing = stage.main.mail.ring.countFor(one.id.index);
       await stage.settle();
+      calm = stage.deaths === deaths ? calm + 1 : 0;
     }
     expect(inRing).toBe(1);
-    for (const part of [seen.filter((n) => Number(n) < 10), seen.filter((n) => Number(n) >= 10)])
+    for (const part of [seen.filter((x) => Number(x) < 20), seen.filter((x) => Number(x) >= 20)])
       expect(part, `at ${access}`).toEqual(ascending(part));
-    expect(seen.length + countDeadLetters(stage.memory).inHand).toBeGreaterThanOrEqual(12);
+    expect(seen.length + countDeadLetters(stage.memory).inHand).toBeGreaterThanOrEqual(n + 4);
     expect([one, other].flatMap((taker) => usage(stage.memory, taker))).toEqual([0, 0, 0, 0]);
   });
   expect(accesses).toBeGreaterThan(100);

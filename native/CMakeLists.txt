@@ -59,6 +59,10 @@ elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
 endif()
 if(NOT GANGLION_SANITIZE)
   set(level_optimization -O3)
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # Without it gcc emits no vzeroupper, and after a wide level each call of fmaf by the scalar one
+  # takes over 100 ns on Granite Rapids.
+  set(level_optimization -fexpensive-optimizations)
 endif()
 set(level_objects)
 foreach(level IN LISTS levels)

@@ -41,8 +41,8 @@ test('options that cpu does not have are refused', () => {
   expect(() => cpu(options)).toThrow(
     expect.objectContaining({
       code: 'GPU_OPTION_INVALID',
-      message:
-        'cpu has no option lanes; its options are kernels, wasm, threads, oversubscribe, lends, amx',
+      message: 'cpu has no option lanes; ' +
+        'its options are kernels, wasm, threads, oversubscribe, lends, amx',
     }),
   );
 });

@@ -32,6 +32,8 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
   set(avx512bf16_flags ${avx512_flags} -mavx512bw -mavx512vl -mavx512bf16)
   # Else gcc puts the chains of a Group one after the other again. With 16 registers that is better.
   list(APPEND avx512_flags $<$<CXX_COMPILER_ID:GNU>:-fno-tree-ter>)
+  # Else it computes the address of each row of a tile from the one before, in every step.
+  list(APPEND avx512_flags $<$<CXX_COMPILER_ID:GNU>:-fno-tree-slsr>)
   # Skylake and its kin decode a loop anew in every round if one of its jumps touches a boundary of
   # 32 bytes (Intel's Jump Conditional Code erratum). A tile that lay so lost a seventh.
   include(CheckCXXCompilerFlag)

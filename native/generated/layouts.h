@@ -462,12 +462,16 @@ struct CommitRecord {
   std::int32_t magic;
   std::int32_t committed;
   std::int32_t writers;
-  std::uint8_t reserved[52];
+  std::int32_t awaited;
+  std::int32_t isHalted;
+  std::uint8_t reserved[44];
 };
 static_assert(sizeof(CommitRecord) == 64);
 static_assert(offsetof(CommitRecord, magic) == 0);
 static_assert(offsetof(CommitRecord, committed) == 4);
 static_assert(offsetof(CommitRecord, writers) == 8);
-static_assert(offsetof(CommitRecord, reserved) == 12);
+static_assert(offsetof(CommitRecord, awaited) == 12);
+static_assert(offsetof(CommitRecord, isHalted) == 16);
+static_assert(offsetof(CommitRecord, reserved) == 20);
 
 }  // namespace ganglion::layouts

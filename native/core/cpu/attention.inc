@@ -45,16 +45,17 @@ struct Head {
   }
 };
 
-// Asks for the next head's share of some tokens, in an array of `parts` times all heads a token.
-// The rows of a head are too short and too far apart for a processor to see them coming.
-inline void prefetchTokens(const Head& head, const float* array, int64_t parts, int64_t first,
-                           int64_t tokens) {
-  const bool wraps = head.head + 1 == head.shape.heads;
-  const int64_t token = (head.sample + (wraps ? 1 : 0)) * head.shape.tokens + first;
-  const float* from = array + (wraps ? 0 : (head.head + 1) * head.shape.size);
-  for (int64_t row = token * parts; row < (token + tokens) * parts; row++) {
-    prefetchRow(from + row * head.wide(), head.shape.size);
+// What a head asks for of an array of `parts` times all heads a token: the next head's rows, or
+// where the second cache has room for two samples, as much of the next sample in one run.
+inline NextRows nextRows(const Head& head, const float* array, int64_t parts) {
+  constexpr int64_t kSampleFloatsMax = 1 << 13;
+  const int64_t size = head.shape.size, wide = head.wide(), rows = parts * head.shape.tokens;
+  const float* sample = array + head.sample * rows * wide;
+  if (head.shape.tokens * wide <= kSampleFloatsMax) {
+    return {sample + rows * (wide + head.head * size), rows, size, size};
   }
+  const bool wraps = head.head + 1 == head.shape.heads;
+  return {sample + (wraps ? rows * wide : (head.head + 1) * size), rows, wide, size};
 }
 
 template <typename Task, typename Each>
@@ -83,9 +84,9 @@ inline void addMask(const Head& head, int64_t first, int64_t end, Scores<kRows> 
 // exponentials are 0, so that no loop over them has a remainder.
 template <int kRows>
 inline void scoreRows(const Head& head, Rows queries, Rows keys, int64_t first, int64_t end,
-                      Scores<kRows> scores) {
+                      Scores<kRows> scores, NextRows& next) {
   const Seen seen = head.seenFrom(first);
-  dotRows(queries, keys, head.shape.size, head.shape.factor, scores, end);
+  dotRows(queries, keys, head.shape.size, head.shape.factor, scores, end, next);
   if (head.shape.mask != nullptr) addMask(head, first, end, scores);
   for (int64_t token = seen.count / kW * kW; token < end; token += kW) {
     Vector left = spread(static_cast<float>(seen.count - token));
@@ -141,19 +142,19 @@ void attention(const AttentionTask& task) {
     const int64_t wide = head.wide();
     float* logSum = task.logSum + head.sums();
     const Rows keys = packHead(head.rows(task.qkv, 1), shape, task.scratch);
+    NextRows nextQkv = nextRows(head, task.qkv, 3), nextOut = nextRows(head, task.out, 1);
     eachQueries(shape.tokens, [&](int64_t first, auto count) {
       constexpr int kRows = decltype(count)::value;
       const Scores<kRows> scores{sums + padded};
       const Seen seen = head.seenFrom(first);
       const int64_t end = wholeVectors(seen.of(kRows - 1));
       if (polling.stopsAfter(2 * kRows * end * (shape.size + 1))) return;
-      scoreRows(head, head.rows(task.qkv, 0).from(first), keys, first, end, scores);
-      prefetchTokens(head, task.qkv, 3, first, kRows);
+      scoreRows(head, head.rows(task.qkv, 0).from(first), keys, first, end, scores, nextQkv);
+      nextOut.ask(kRows);
       shareRows(scores, end, logSum + first, sums + first);
-      prefetchTokens(head, task.out, 1, first, kRows);
       eachColumns(shape.size, [&](auto columns) {
         float* out = head.narrow(task.out) + first * wide;
-        weighRows(scores, seen, head.rows(task.qkv, 2), columns, out, wide);
+        weighRows(scores, seen, head.rows(task.qkv, 2), columns, out, wide, nextQkv);
       });
     });
     if (polling.stopped) return;
@@ -202,6 +203,9 @@ void attentionGradient(const AttentionGradientTask& task) {
     const float* logSum = task.logSum + head.sums();
     const Rows keys = packHead(head.rows(task.qkv, 1), shape, task.scratch);
     const Rows values = packHead(head.rows(task.qkv, 2), shape, task.scratch + packed);
+    NextRows nextQkv = nextRows(head, task.qkv, 3), nextOut = nextRows(head, task.out, 3);
+    NextRows nextGradient = nextRows(head, task.gradient, 1);
+    NextRows nextOutput = nextRows(head, task.output, 1);
     eachQueries(shape.tokens, [&](int64_t first, auto count) {
       constexpr int kRows = decltype(count)::value;
       const Scores<kRows> shares{byValues + packed}, changes{shares.first + kRows * padded};
@@ -212,20 +216,17 @@ void attentionGradient(const AttentionGradientTask& task) {
       const Rows gradients{head.narrow(task.gradient) + first * wide, wide};
       const Rows outputs{head.narrow(task.output) + first * wide, wide};
       float means[kRows], unused[kRows];
-      scoreRows(head, queries, keys, first, end, shares);
+      scoreRows(head, queries, keys, first, end, shares, nextQkv);
       if (shape.mask != nullptr) shareRows(shares, end, unused, unused);
-      prefetchTokens(head, task.gradient, 1, first, kRows);
-      prefetchTokens(head, task.output, 1, first, kRows);
-      dotRows(gradients, values, shape.size, 1, changes, end);
+      dotRows(gradients, values, shape.size, 1, changes, end, nextQkv);
       sumProducts<kRows>(gradients, outputs, shape.size, means);
-      prefetchTokens(head, task.qkv, 3, first, kRows);
+      nextGradient.ask(kRows);
       changeRows(head, end, logSum + first, means, shares, changes);
-      prefetchTokens(head, task.out, 3, first, kRows);
       eachColumns(shape.size, [&](auto columns) {
         float* toQueries = head.part(task.out, 0) + first * 3 * wide;
-        weighRows(changes, seen, head.rows(task.qkv, 1), columns, toQueries, 3 * wide);
-        extendRows(changes, seen, queries, columns, byKeys, shape.size);
-        extendRows(shares, seen, gradients, columns, byValues, shape.size);
+        weighRows(changes, seen, head.rows(task.qkv, 1), columns, toQueries, 3 * wide, nextOutput);
+        extendRows(changes, seen, queries, columns, byKeys, shape.size, nextOut);
+        extendRows(shares, seen, gradients, columns, byValues, shape.size, nextOut);
       });
     });
     for (int64_t t = 0; t < shape.tokens; t++) {

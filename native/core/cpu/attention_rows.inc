@@ -32,6 +32,19 @@ struct Rows {
   Rows from(int64_t r) const { return {(*this)[r], stride}; }
 };
 
+// Rows of a later head, which are too short and too far apart for a processor to see them coming.
+// The products ask for them one by one: many at once would hold up their own loads.
+struct NextRows {
+  const float* first;
+  int64_t left, stride, size;
+
+  [[gnu::always_inline]] void ask(int rows) {
+    for (; rows > 0 && left > 0; rows--, left--, first += stride) {
+      for (int64_t at = 0; at < size; at += kRunFloats) prefetchFar(first + at, kRunFloats);
+    }
+  }
+};
+
 // Tokens whose scores lie side by side. The tokens that only some queries of a block see are of one
 // line.
 constexpr int64_t kScoreLine = kSumLanes;
@@ -56,12 +69,13 @@ struct Scores {
 // vectors of tokens from `token` on. The tokens' rows are the columns of `packed`.
 template <int kRows, int kVectors>
 [[gnu::noinline]] void dotBlock(Rows rows, Rows packed, int64_t size, float scale,
-                                Scores<kRows> out, int64_t token) {
+                                Scores<kRows> out, int64_t token, NextRows& next) {
   TileSums<kRows, kVectors> sums;
   sums.read(kZeros, 0);
   packed.first += token;
 #pragma GCC unroll 1
   for (int64_t left = size / kRound; left > 0; left--) {
+    next.ask(1);
     sums.template extend<kRound>(rows.first, rows.stride, 1, packed.first, packed.stride);
   }
 #pragma GCC unroll 1
@@ -78,13 +92,13 @@ template <int kRows, int kVectors>
 // dotBlock for the tokens up to `end`, the end of a vector.
 template <int kRows>
 inline void dotRows(Rows rows, Rows packed, int64_t size, float scale, Scores<kRows> out,
-                    int64_t end) {
+                    int64_t end, NextRows& next) {
   constexpr int kVectors = kRows == 1 ? kMaxVectors : 2;
   int64_t token = 0;
   for (; token + kVectors * kW <= end; token += kVectors * kW) {
-    dotBlock<kRows, kVectors>(rows, packed, size, scale, out, token);
+    dotBlock<kRows, kVectors>(rows, packed, size, scale, out, token, next);
   }
-  for (; token < end; token += kW) dotBlock<kRows, 1>(rows, packed, size, scale, out, token);
+  for (; token < end; token += kW) dotBlock<kRows, 1>(rows, packed, size, scale, out, token, next);
 }
 
 // Of the numbers of a row: kVectors whole vectors, or one that has `part` numbers.
@@ -113,10 +127,12 @@ inline void eachColumns(int64_t size, Each each) {
 
 // Calls each(the first query's score of a token, the first query that sees it), token by token.
 template <int kRows, typename Each>
-[[gnu::always_inline]] inline void eachSeen(Scores<kRows> scores, Seen seen, Each each) {
+[[gnu::always_inline]] inline void eachSeen(Scores<kRows> scores, Seen seen, NextRows& next,
+                                            Each each) {
   const int64_t rounds = seen.count / kRound * kRound;
 #pragma GCC unroll 1
   for (int64_t token = 0; token < rounds; token += kRound) {
+    next.ask(2);
     const float* at = scores.at(token);
 #pragma GCC unroll 8
     for (int i = 0; i < kRound; i++) each(at + i, 0);
@@ -133,11 +149,11 @@ template <int kRows, typename Each>
 template <int kRows, int kVectors>
 [[gnu::noinline, gnu::flatten]] void weighRows(Scores<kRows> factors, Seen seen, Rows tokens,
                                                Columns<kVectors> columns, float* out,
-                                               int64_t outStride) {
+                                               int64_t outStride, NextRows& next) {
   TileSums<kRows, kVectors> sums;
   sums.read(kZeros, 0);
   const float* token = tokens.first + columns.first;
-  eachSeen(factors, seen, [&](const float* factor, int from) {
+  eachSeen(factors, seen, next, [&](const float* factor, int from) {
     const auto x = columns.read(token);
 #pragma GCC unroll 64
     for (int i = 0; i < kRows * kVectors; i++) {
@@ -159,12 +175,12 @@ template <int kRows, int kVectors>
 template <int kRows, int kVectors>
 [[gnu::noinline, gnu::flatten]] void extendRows(Scores<kRows> factors, Seen seen, Rows rows,
                                                 Columns<kVectors> columns, float* tokens,
-                                                int64_t stride) {
+                                                int64_t stride, NextRows& next) {
   Group<kVectors> x[kRows];
 #pragma GCC unroll 8
   for (int r = 0; r < kRows; r++) x[r] = columns.read(rows[r] + columns.first);
   float* token = tokens + columns.first;
-  eachSeen(factors, seen, [&](const float* factor, int from) {
+  eachSeen(factors, seen, next, [&](const float* factor, int from) {
     auto sums = columns.read(token);
 #pragma GCC unroll 8
     for (int r = 0; r < kRows; r++) {

@@ -1,7 +1,9 @@
 #include "decode_map.h"
 
+#include <algorithm>
 #include <array>
 #include <cstring>
+#include <utility>
 
 namespace ganglion::cpu {
 namespace {
@@ -115,6 +117,24 @@ bool MapSteps::rows(const int32_t* words, MapStep* step) {
   return true;
 }
 
+// Sets `follows` and `isPassing`, from the last step to the first.
+void chainSteps(const Op& op, MapStep* steps) {
+  std::array<bool, kMaxPlaces> isRead{};
+  std::fill_n(isRead.begin() + op.inputs, op.outs, true);
+  for (int32_t s = op.steps - 1; s >= 0; s--) {
+    MapStep& step = steps[s];
+    const int32_t before = s > 0 ? steps[s - 1].target : -1;
+    const bool commutes =
+        step.function == ElementFunction::add || step.function == ElementFunction::multiply;
+    if (commutes && step.of[1] == before) std::swap(step.of[0], step.of[1]);
+    step.follows = step.of[0] == before;
+    step.isPassing = !std::exchange(isRead[static_cast<size_t>(step.target)], false);
+    for (int32_t i = step.follows ? 1 : 0; i < readsOf(step.function); i++) {
+      isRead[static_cast<size_t>(step.of[i])] = true;
+    }
+  }
+}
+
 }  // namespace
 
 bool decodeMapCounts(const int32_t* counts, int64_t words, const Refusal& refusal, Op* op) {
@@ -165,6 +185,7 @@ bool decodeMapSteps(const int32_t* words, const Refusal& refusal, Op* op,
     if (!steps.read(record, &step)) return false;
     program->steps.push_back(step);
   }
+  chainSteps(*op, program->steps.data() + op->stepsAt);
   return steps.writesAllOuts();
 }
 

@@ -79,7 +79,11 @@ void Epilogue::run(const float* first, int64_t productRows, bool fetched) {
   int64_t from = first - product_.f32();
   const int64_t to = from + productRows * product_.columns();
   const int64_t length = task_.length;
-  while (from < to && !engine_.lanes.stopped(lane_)) {
+  while (from < to) {
+    if (sincePoll_ >= betweenPolls_) {
+      if (engine_.lanes.stopped(lane_)) return;
+      sincePoll_ = 0;
+    }
     const int64_t count = std::min(to - from, betweenPolls_);
     task_.from = from % length;
     task_.to = std::min(length, task_.from + count);
@@ -87,7 +91,9 @@ void Epilogue::run(const float* first, int64_t productRows, bool fetched) {
     task_.firstRow = from / length;
     task_.lastRow = task_.firstRow + rows;
     engine_.level->kernels->map(task_);
-    from += rows * (task_.to - task_.from);
+    const int64_t made = rows * (task_.to - task_.from);
+    from += made;
+    sincePoll_ += made;
   }
 }
 

@@ -28,6 +28,7 @@ class Epilogue {
   const Op& map_;
   const int lane_;
   const int64_t betweenPolls_;  // elements
+  int64_t sincePoll_ = 0;
   MapTask task_;
   const float* arrays_[kMaxMapValues];
 };

@@ -1,6 +1,8 @@
 // EPILOGUE-1: a product and the map after it leave memory as they do one after the other.
 #include "cpu/epilogue.h"
 
+#include <random>
+
 #include "testing/check.h"
 #include "testing/fusion.h"
 
@@ -34,6 +36,41 @@ void compare(int32_t m, int32_t k, int32_t n, Map map, bool fuses) {
   if (!isSame) printf("  %d x %d x %d, map %d\n", m, k, n, static_cast<int>(map));
 }
 
+// Random steps over the product, a row and a constant, into two outs and two registers. As an
+// epilogue they pass numbers on in the processor's registers, and apart through their places.
+void compareChain(uint32_t seed) {
+  constexpr int32_t m = 24, k = 256, n = 128, kSteps = 9, kConstant = 4, kOne = 0x3f800000;
+  constexpr int32_t kTargets[] = {2, 3, 5, 6};
+  constexpr uint32_t kBytes = 4 * k * n;
+  std::mt19937 random(seed);
+  ProgramWords program;
+  const int32_t a = program.value({m, k}, 0, 0);
+  const int32_t b = program.value({k, n}, 0, kBytes);
+  const auto matrix = [&](uint32_t i) { return program.value({m, n}, 0, (16 + i) * kBytes / 8); };
+  const int32_t product = matrix(0);
+  std::vector<int32_t> fields{2, 2, 1, 3, kSteps, 1, -1};
+  fields.insert(fields.end(), {product, program.value({n}, 0, 0), matrix(1), matrix(2), kOne});
+  std::vector<int32_t> written{0, 1, kConstant};
+  for (int32_t step = 0; step < kSteps; step++) {
+    const auto function = static_cast<int32_t>(1 + random() % 16);
+    const bool isOfRow = function >= static_cast<int32_t>(ElementFunction::rowSum);
+    const int32_t target = kTargets[step == 4 ? 0 : step == kSteps - 1 ? 1 : random() % 4];
+    fields.insert(fields.end(), {isOfRow ? function + 2 : function, target});
+    for (int32_t i = 0; i < kStepReads; i++) {
+      fields.push_back(random() % 3 == 0 ? written.back() : written[random() % written.size()]);
+    }
+    fields.insert(fields.end(), {1, 0});
+    written.push_back(target);
+  }
+  program.op(OpKind::matmul, {a, b, product, -1, -1, 0});
+  program.op(OpKind::map, fields);
+  // Tiles of so small a product ask for the map's arrays only where another is upcoming.
+  program.op(OpKind::matmul, {program.value({1, k}, 0, 0), b,
+                              program.value({1, n}, 0, 19 * kBytes / 8), -1, -1, 0});
+  const auto look = [](const DecodedProgram& decoded) { CHECK(hasEpilogue(decoded, 0, 1)); };
+  if (!runsAsApart(program, randomFloats(seed, 3 * k * n), look)) printf("  chain %u\n", seed);
+}
+
 }  // namespace
 
 int main() {
@@ -51,5 +88,6 @@ int main() {
   // Tiles ask for the map's arrays.
   compare(1030, 33, 97, Map::byMatrix, true);
   compare(0, 3, 5, Map::byMatrix, false);
+  for (uint32_t seed = 1; seed <= 60; seed++) compareChain(seed);
   return report();
 }

@@ -34,6 +34,13 @@ struct Bands {
   int64_t lanes = 1;
 };
 
+// What a later operation begins by reading, all at once. A product asks for it near its own end,
+// while memory is idle. It is never read, so it may be anything.
+struct Upcoming {
+  const float* first = nullptr;
+  int64_t floats = 0;
+};
+
 // Called once for each band of a product's rows, as soon as its numbers are final.
 struct Finished {
   void (*call)(void* context, const float* first, int64_t rows, bool fetched) = nullptr;
@@ -79,6 +86,7 @@ struct ProductTask {
   Bands bands = {};
   // Of f32 only.
   Finished finished = {};
+  Upcoming upcoming = {};
 };
 
 using MatmulTask = ProductTask<float>;
@@ -104,6 +112,7 @@ struct ShardMatmulTask {
   Poll poll;
   // Where not null: is done too. Its gradient is out, whose rows have no gaps.
   const AdamwTask* update = nullptr;
+  Upcoming upcoming = {};
 };
 
 inline constexpr int kMaxSumLevels = 10;
@@ -218,6 +227,9 @@ struct MapStep {
   bool ofRows = false;
   // Of a function of a row its index among them.
   int32_t row = -1;
+  // Whether of[0] is the target of the step before; whether only the next step, so, reads this one.
+  bool follows = false;
+  bool isPassing = false;
 };
 
 // A map over `rows` of `length` neighbouring elements each, its loop joined by map_loop.h. Outs lie

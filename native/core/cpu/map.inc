@@ -34,49 +34,90 @@ inline void mapPlaces(Place x, Place y, float* out, int64_t count, Each each) {
   }
 }
 
+// Of a function of one element or of two, calls one(each) or two(each), and of an elementary one
+// elementary(its function of arrays, each). `each` computes it of vectors and of groups.
+template <typename One, typename Elementary, typename Two>
+inline void withFunction(ElementFunction function, One one, Elementary elementary, Two two) {
+  switch (function) {
+    case ElementFunction::copy:
+      return one([](auto x) { return x; });
+    case ElementFunction::add:
+      return two([](auto x, auto y) { return add(x, y); });
+    case ElementFunction::subtract:
+      return two([](auto x, auto y) { return sub(x, y); });
+    case ElementFunction::multiply:
+      return two([](auto x, auto y) { return mul(x, y); });
+    case ElementFunction::divide:
+      return two([](auto x, auto y) { return div(x, y); });
+    case ElementFunction::maximum:
+      return two([](auto x, auto y) { return larger(x, y); });
+    case ElementFunction::minimum:
+      return two([](auto x, auto y) { return smaller(x, y); });
+    case ElementFunction::squareRoot:
+      return one([](auto x) { return squareRoot(x); });
+    case ElementFunction::relu:
+      return one([](auto x) { return pickGreater(spreadAs(x, 0), x, spreadAs(x, 0), x); });
+    case ElementFunction::exp:
+      return elementary(expArray, [](auto x) { return expOf(x); });
+    case ElementFunction::log:
+      return elementary(logArray, [](auto x) { return logOf(x); });
+    case ElementFunction::tanh:
+      return elementary(tanhArray, [](auto x) { return tanhOf(x); });
+    case ElementFunction::erf:
+      return elementary(erfArray, [](auto x) { return erfOf(x); });
+    case ElementFunction::sin:
+      return elementary(sinArray, [](auto x) { return sinOf(x); });
+    case ElementFunction::cos:
+      return elementary(cosArray, [](auto x) { return turned(x, 1); });
+    case ElementFunction::pick:
+    case ElementFunction::rowSum:
+    case ElementFunction::rowMax:
+      return;
+  }
+}
+
 // Of every function but those of rows.
 void runMapStep(const MapStep& step, const Place* places, int64_t count) {
   float* out = places[step.target].at;
   const Place x = places[step.of[0]];
   const Place y = places[step.of[1]];
-  switch (step.function) {
-    case ElementFunction::copy:
-      return copy(x.at, out, count);
-    case ElementFunction::add:
-      return mapPlaces(x, y, out, count, [](Vector u, Vector v) { return add(u, v); });
-    case ElementFunction::subtract:
-      return mapPlaces(x, y, out, count, [](Vector u, Vector v) { return sub(u, v); });
-    case ElementFunction::multiply:
-      return mapPlaces(x, y, out, count, [](Vector u, Vector v) { return mul(u, v); });
-    case ElementFunction::divide:
-      return mapPlaces(x, y, out, count, [](Vector u, Vector v) { return div(u, v); });
-    case ElementFunction::squareRoot:
-      return mapOne(x.at, out, count, [](Vector u) { return squareRoot(u); });
-    case ElementFunction::exp:
-      return expArray(x.at, out, count);
-    case ElementFunction::log:
-      return logArray(x.at, out, count);
-    case ElementFunction::tanh:
-      return tanhArray(x.at, out, count);
-    case ElementFunction::erf:
-      return erfArray(x.at, out, count);
-    case ElementFunction::sin:
-      return sinArray(x.at, out, count);
-    case ElementFunction::cos:
-      return cosArray(x.at, out, count);
-    case ElementFunction::relu:
-      return mapOne(x.at, out, count, [](Vector u) {
-        return pickGreater(spread(0.0f), u, spread(0.0f), u);
-      });
-    case ElementFunction::pick:
-      return pickArray(x.at, y.at, places[step.of[2]].at, places[step.of[3]].at, out, count);
-    case ElementFunction::maximum:
-      return mapPlaces(x, y, out, count, [](Vector u, Vector v) { return larger(u, v); });
-    case ElementFunction::minimum:
-      return mapPlaces(x, y, out, count, [](Vector u, Vector v) { return smaller(u, v); });
-    case ElementFunction::rowSum:
-    case ElementFunction::rowMax:
-      return;
+  if (step.function == ElementFunction::pick) {
+    return pickArray(x.at, y.at, places[step.of[2]].at, places[step.of[3]].at, out, count);
+  }
+  withFunction(
+      step.function, [&](auto each) { mapOne(x.at, out, count, each); },
+      [&](auto ofArray, auto) { ofArray(x.at, out, count); },
+      [&](auto each) { mapPlaces(x, y, out, count, each); });
+}
+
+constexpr int64_t kGroupFloats = kGroupVectors * kW;
+
+// All steps, group by group: what a step gives the next stays in the processor's registers.
+[[gnu::flatten, gnu::noinline]] void runChain(const MapTask& task, const Place* places,
+                                              int64_t count) {
+  using Numbers = Group<kGroupVectors>;
+  const MapStep* end = task.steps + task.stepCount;
+  Numbers x = {};
+  for (int64_t at = 0; at < count; at += kGroupFloats) {
+    for (const MapStep* step = task.steps; step != end; step++) {
+      const auto first = [&](int32_t place) {
+        float* address = places[place].at + at;
+        asm("" : "+r"(address));  // else gcc keeps an offset for each vector
+        return address;
+      };
+      const auto read = [&](int i) { return Numbers::read(first(step->of[i])); };
+      if (!step->follows) x = read(0);
+      if (step->function == ElementFunction::multiply) [[likely]] {
+        x = mul(x, read(1));
+      } else if (step->function == ElementFunction::pick) {
+        x = pickGreater(x, read(1), read(2), read(3));
+      } else {
+        withFunction(
+            step->function, [&](auto each) { x = each(x); }, [&](auto, auto each) { x = each(x); },
+            [&](auto each) { x = each(x, read(1)); });
+      }
+      if (!step->isPassing) x.write(first(step->target));
+    }
   }
 }
 
@@ -202,6 +243,9 @@ struct MapRun {
   // Most steps of a chain touch registers alone, and memory would stand still meanwhile: so each
   // step asks for its share of the next strip.
   void runSteps(int64_t count) {
+    // Narrower groups do not repay choosing a function for each.
+    const bool chains = kW == kLineFloats && task.fetched && count % kGroupFloats == 0;
+    if (chains) return runChain(task, places, count);
     constexpr int64_t kFetch = 4 * kLineFloats;
     const int64_t share =
         task.fetched ? 0 : partsOf(streamCount * partsOf(count, kFetch), task.stepCount);

@@ -211,13 +211,23 @@ inline bool isWhole(const MatmulTask& task, const Block& band) {
   return band.depth == task.k && band.columns == task.strideOut;
 }
 
+// Floats that tiles can ask for while they make a row.
+inline int64_t fetchedPerRow(const MatmulTask& task) {
+  return task.k / kRound * partsOf(task.n, kTileColumns) * kRunFloats / kTileRows;
+}
+
 // What tiles ask for during a band whose a is read in place, the most urgent last: what the next
 // band and the end of this one need. Nothing of a product that fits the second cache.
 inline Runs runsOf(const MatmulTask& task, const Block& band) {
   Runs runs;
   if (band.packsA || !band.packsB || task.transposeA) return runs;
-  if (task.m * (task.k + task.n) < kNearFloats) return runs;
+  if (task.m * (task.k + task.n) < kNearFloats && task.upcoming.floats == 0) return runs;
   const int64_t next = band.row + band.rows;
+  const int64_t spare = isWhole(task, band) ? fetchedPerRow(task) / 4 : 0;
+  runs.addPart(task.upcoming, (task.m - band.row) * spare, band.rows * spare);
+  // Shallow tiles do not get through their runs.
+  runs.hasOutput = isWhole(task, band) && band.row > 0 &&
+                   fetchedPerRow(task) >= task.k + 2 * task.n;
   const int64_t nextRows = lesser(band.rows, task.m - next);
   const int64_t wide = task.strideOut;
   if (isWhole(task, band)) runs.add(task.out + next * wide, nextRows * wide);

@@ -32,12 +32,10 @@ inline Lookahead lookaheadInPlace(const MatmulTask& task, int64_t depth, int64_t
   return {nullptr, partsOf(depth, pieces), pieces * task.strideB, pieces, task.strideB};
 }
 
-inline void prefetchFar(const float* at) { __builtin_prefetch(at, 0, 2); }
-
 inline void prefetchPart(const Lookahead& ahead, const float* piece) {
 #pragma GCC unroll 1
   for (int64_t i = 0; i < ahead.pieces; i++, piece += ahead.pieceStep) {
-    for (int64_t line = 0; line < kTileColumns; line += kLineFloats) prefetchFar(piece + line);
+    prefetchFar(piece, kTileColumns);
   }
 }
 
@@ -47,8 +45,17 @@ constexpr int64_t kRunFloats = 2 * kLineFloats;
 // Runs of memory that are needed soon. The one added last is taken first.
 class Runs {
  public:
+  // Whether tiles find their output asked for.
+  bool hasOutput = false;
+
   void add(const float* first, int64_t floats) {
     if (floats > 0) runs_[count_++] = {first, first + floats};
+  }
+
+  // So that it is asked for as late as can be: up to `now` floats, and `left` until the end.
+  void addPart(const Upcoming& whole, int64_t left, int64_t now) {
+    const int64_t rest = lesser(whole.floats, left);
+    add(whole.first + (whole.floats - rest), rest - (left - now));
   }
 
   // Runs that are not taken to their end.
@@ -70,6 +77,6 @@ class Runs {
     const float *first, *end;
   };
 
-  Run runs_[3 + kMaxMapValues];  // of a, the output, a residual and an epilogue
+  Run runs_[4 + kMaxMapValues];  // of a, the output, a residual, an epilogue, what is upcoming
   int count_ = 0;
 };

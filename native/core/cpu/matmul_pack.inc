@@ -2,10 +2,6 @@
 
 constexpr int64_t kRowsAhead = 16;
 
-inline void prefetchRow(const float* row, int64_t count) {
-  for (int64_t line = 0; line < count; line += kLineFloats) __builtin_prefetch(row + line);
-}
-
 // packTransposed of whole vectors of rows and whole blocks of k.
 inline void packWholeTransposed(const float* from, int64_t stride, int64_t rows, int64_t depth,
                                 float* to, int64_t step) {

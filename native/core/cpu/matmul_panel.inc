@@ -129,7 +129,8 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
       const auto& kernels = i < ahead.rows ? kTiles.lookingAhead : kTiles.packed;
       kernel = kernels[stepsDepth ? 1 : 0][padded / kW - 1];
       if (i < ahead.rows) tile.ahead.first = ahead.first + i * ahead.rowStep;
-      if (runs != nullptr && !runs->empty()) kernel = kTiles.fetching[padded / kW - 1];
+      const bool fetches = runs != nullptr && (runs->hasOutput || !runs->empty());
+      if (fetches) kernel = kTiles.fetching[padded / kW - 1];
     }
     tile.a = block.packsA ? task.packA + i * block.depth
                           : elementA(task, block.row + i, block.depthAt);

@@ -25,9 +25,8 @@ struct Tile {
 enum class Step { row, depth };
 
 // What a kernel knows of b: nothing; that it is packed, and so is an a of Step::row; or also which
-// panel comes next. One that is `fetching` knows it to be packed, and asks for runs. A `far` one is
-// read in place, and not from the first cache.
-enum class Panel { any, far, packed, lookingAhead, fetching };
+// panel comes next. A `far` one is read in place, and not from the first cache.
+enum class Panel { any, far, packed, lookingAhead };
 
 constexpr int kMaxVectors = 8;
 
@@ -130,16 +129,11 @@ void tile(const Tile& t) {
     if (left == due) [[unlikely]] {
       fetchRow();
       due -= span;
-      if constexpr (kPanel == Panel::fetching) ahead = t.runs->take(span * kRunFloats, b);
     }
     if constexpr (kPanel == Panel::lookingAhead && kStep == Step::row) {
       static_assert(kRound * kLookaheadFloats <= kLineFloats);
       prefetchFar(ahead);
       ahead += kRound * kLookaheadFloats;
-    }
-    if constexpr (kPanel == Panel::fetching) {
-      for (int64_t line = 0; line < kRunFloats; line += kLineFloats) prefetchFar(ahead + line);
-      ahead += kRunFloats;
     }
     sums.template extend<kRound, kFetches>(a, aRow, aDepth, b, bDepth);
   }
@@ -151,6 +145,39 @@ void tile(const Tile& t) {
   }
   sums.write(t.out, t.outStride);
   if (t.bias != nullptr || t.relu) finishTile<kVectors>(t, kRows);
+}
+
+// A tile of Step::depth and a packed b that asks for runs.
+template <int kVectors>
+void fetchingTile(const Tile& t) {
+  constexpr int64_t kRoundsPerTake = 32;
+  TileSums<kTileRows, kVectors> sums;
+  if (t.resume) sums.read(t.out, t.outStride);
+  else sums.read(kZeros, 0);
+  const float* a = t.a;
+  const float* b = t.b;
+  int64_t unfetched = t.runs->hasOutput ? 0 : kTileRows;
+  for (int64_t rounds = t.depth / kRound; rounds > 0; rounds -= kRoundsPerTake) {
+    const int64_t some = lesser(kRoundsPerTake, rounds);
+    const float* ahead = t.runs->take(some * kRunFloats, b);
+#pragma GCC unroll 1
+    for (int64_t left = some; left != 0; left--) {
+      if (unfetched > 0) [[unlikely]] {
+        prefetchRow(t.next + --unfetched * t.outStride, kVectors * kW);
+      }
+#pragma GCC unroll 2
+      for (int half = 0; half < 2; half++, ahead += kRunFloats / 2) {
+        prefetchFar(ahead, kRunFloats / 2);
+        sums.template extend<kRound / 2, kFetchesPacked>(a, t.aRow, 1, b, kVectors * kW);
+      }
+    }
+  }
+#pragma GCC unroll 1
+  for (int64_t left = t.depth % kRound; left > 0; left--) {
+    sums.template extend<1>(a, t.aRow, 1, b, kVectors * kW);
+  }
+  sums.write(t.out, t.outStride);
+  if (t.bias != nullptr || t.relu) finishTile<kVectors>(t, kTileRows);
 }
 
 using TileKernel = void (*)(const Tile&);
@@ -174,7 +201,7 @@ constexpr void fillTiles(TileTable* table) {
     table->far[1][kRows - 1][kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::far>;
   }
   if constexpr (kRows == kTileRows) {
-    table->fetching[kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::fetching>;
+    table->fetching[kVectors - 1] = fetchingTile<kVectors>;
     table->packed[0][kVectors - 1] = tile<Step::row, kRows, kVectors, Panel::packed>;
     table->packed[1][kVectors - 1] = tile<Step::depth, kRows, kVectors, Panel::packed>;
     table->lookingAhead[0][kVectors - 1] = tile<Step::row, kRows, kVectors, Panel::lookingAhead>;

@@ -22,10 +22,6 @@ inline float laneSum(int64_t columns, Each each) {
   return sumOfLanes(lanes);
 }
 
-inline Vector loadSome(const float* from, int64_t count) {
-  return count == kW ? load(from) : loadPart(from, count, 0);
-}
-
 void normalize(const NormalizeTask& task) {
   const auto n = static_cast<float>(task.columns);
   for (int64_t row = 0; row < task.rows; row++) {

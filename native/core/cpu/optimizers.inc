@@ -36,7 +36,7 @@ void sgd(const SgdTask& task) {
 
 // Nothing reads moments before the next step. From so many on they go past the caches, which spares
 // reading the lines that they overwrite.
-constexpr int64_t kStreamedMomentsMin = 1 << 15;
+constexpr int64_t kStreamedMomentsMin = 1 << 13;
 
 inline bool startsLine(const float* x) {
   return reinterpret_cast<uintptr_t>(x) % (kLineFloats * sizeof(float)) == 0;

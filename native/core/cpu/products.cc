@@ -18,6 +18,23 @@ void runProduct(const KernelTable& kernels, const Bf16MatmulTask& task) {
   else kernels.bf16Matmul(task);
 }
 
+// Of the next product: the factor that it packs whole before its first tile.
+Upcoming upcomingAfter(const DecodedProgram& program, const Op& op) {
+  // Both so that it is still in the second cache by then.
+  constexpr ptrdiff_t kOpsMax = 5;
+  constexpr uint64_t kBytesMax = 1 << 19;
+  const Op* last = &op + std::min(kOpsMax, &program.ops.back() - &op);
+  for (const Op* next = &op + 1; next <= last; next++) {
+    if (next->kind != OpKind::matmul && next->kind != OpKind::shardMatmul) continue;
+    const Value& a = operand(program, *next, 0);
+    const Value& b = operand(program, *next, 1);
+    const Value& factor = next->kind == OpKind::shardMatmul && a.bytes <= b.bytes ? a : b;
+    if (factor.dtype != kF32 || factor.bytes > kBytesMax) break;
+    return {factor.f32(), static_cast<int64_t>(factor.bytes / sizeof(float))};
+  }
+  return {};
+}
+
 // The block that a piece is of a whole product.
 template <typename Element>
 void runBlock(Engine& engine, ProductTask<Element> task, const Piece& piece) {
@@ -66,6 +83,7 @@ ProductTask<Element> matmulTask(const Engine& engine, const Op& op) {
       .packed = packed,
       .amx = (op.flags & kAmx) != 0,
       .residual = op.operands[3] == -1 ? nullptr : operand(program, op, 3).f32(),
+      .upcoming = upcomingAfter(program, op),
   };
 }
 
@@ -198,6 +216,7 @@ void runShardSum(Engine& engine, const Op& op, const Piece& piece, const AdamwTa
       .packB = engine.workspace.packB(piece.lane),
       .poll = pollOf(engine, piece.lane),
       .update = update,
+      .upcoming = upcomingAfter(program, op),
   });
 }
 

@@ -84,18 +84,10 @@ void argmax(const float* a, int32_t* out, int64_t rows, int64_t columns) {
 
 inline void addRows(const float* a, int64_t stride, int64_t rows, int64_t count,
                     Vector (&lanes)[kSumLanes]) {
-  if (count == kW) {
-    int64_t row = 0;
-    for (; row + kSumLanes <= rows; row += kSumLanes) {
-      for (int l = 0; l < kSumLanes; l++) {
-        lanes[l] = add(lanes[l], load(a + (row + l) * stride));
-      }
-    }
-    for (int l = 0; row < rows; row++, l++) lanes[l] = add(lanes[l], load(a + row * stride));
-  } else {
-    for (int64_t row = 0; row < rows; row++) {
-      Vector& lane = lanes[row % kSumLanes];
-      lane = add(lane, loadPart(a + row * stride, count, 0));
+  for (int64_t row = 0; row < rows; row += kSumLanes) {
+#pragma GCC unroll 16
+    for (int l = 0; l < kSumLanes; l++, a += stride) {
+      if (row + l < rows) lanes[l] = add(lanes[l], loadSome(a, count));
     }
   }
 }
@@ -104,6 +96,7 @@ inline void addRows(const float* a, int64_t stride, int64_t rows, int64_t count,
 inline Vector columnSumVector(const float* a, int64_t stride, int64_t rows, int64_t count,
                               Polling& polling) {
   Vector lanes[kSumLanes];
+#pragma GCC unroll 16
   for (Vector& lane : lanes) lane = spread(0.0f);
   // A multiple of the lanes, so that every row is added to the same one as without a pause.
   constexpr int64_t kRows = 256 * kSumLanes;
@@ -112,7 +105,10 @@ inline Vector columnSumVector(const float* a, int64_t stride, int64_t rows, int6
     addRows(a + row * stride, stride, some, count, lanes);
     if (polling.stopsAfter(some * kFetchWork)) break;
   }
-  for (int width = kSumLanes / 2; width > 0; width /= 2) {
+#pragma GCC unroll 4
+  for (int level = 1; level <= 4; level++) {
+    const int width = kSumLanes >> level;
+#pragma GCC unroll 8
     for (int i = 0; i < width; i++) lanes[i] = add(lanes[i], lanes[i + width]);
   }
   return lanes[0];
@@ -123,6 +119,8 @@ void columnSum(const float* a, int64_t stride, int64_t rows, int64_t columns, fl
   Polling polling{poll};
   for (int64_t j = 0; j < columns && !polling.stopped; j += kW) {
     const int64_t count = lesser(kW, columns - j);
-    storePart(out + j, columnSumVector(a + j, stride, rows, count, polling), count);
+    const Vector sums = columnSumVector(a + j, stride, rows, count, polling);
+    if (count == kW) store(out + j, sums);
+    else storePart(out + j, sums, count);
   }
 }

@@ -23,6 +23,7 @@ struct ShardSum {
   int64_t rows, columns;  // of a block
   Polling polling;
   TrailingAdamw* update = nullptr;
+  Runs runs = {};  // for tiles that find the next panel asked for
 };
 
 inline ShardMatmulTask swapFactors(const ShardMatmulTask& task) {
@@ -98,11 +99,12 @@ inline void chainPanel(ShardSum& sum, const Block& block, int64_t j, int64_t col
   eachDepth(sum, block, shard, [&](const MatmulTask& product, const Block& at) {
     if (sum.polling.stopsAfter(at.rows * columns * at.depth)) return;
     RowsAhead ahead;
+    const bool tilePacks = !sum.packsOnce && columns == kTileColumns && at.rows >= kTileRows;
     if (!sum.packsOnce) {
       Block panel = at;
       panel.column += j;
       panel.columns = columns;
-      packPanel(product, panel);
+      if (!tilePacks) packPanel(product, panel);
       ahead = panelAfter(sum.task, panel, shard);
     }
     const bool ends = at.depthAt + at.depth == product.k;
@@ -125,6 +127,16 @@ inline void chainPanel(ShardSum& sum, const Block& block, int64_t j, int64_t col
       // The next panel of the output, each shard some of its rows.
       for (int64_t r = shard; out != nullptr && r < rows; r += sum.task.shards) {
         prefetchRow(out + (i + r) * strideOut + kTileColumns, kTileColumns);
+      }
+      if (tilePacks && i == 0) {
+        const float* b = elementB(product, at.depthAt, at.column + j);
+        packingTile(tile, b, product.strideB, product.packB);
+        continue;
+      }
+      if (ahead.next == ahead.end && !sum.runs.empty()) {
+        const int64_t floats = at.depth / kStepsPerFetch * kTileColumns;
+        const float* first = sum.runs.take(floats, nullptr);
+        ahead = {first, first + floats, kTileColumns};
       }
       const bool updates = kTrails && sum.update != nullptr && sum.update->isDue() && sum.packsA &&
                            rows == kTileRows && columns == kTileColumns;
@@ -157,6 +169,12 @@ inline void sumPanel(ShardSum& sum, const Block& block, int64_t j) {
   float* out = task.out + (sum.swapped ? column * task.strideOut + block.row
                                        : block.row * task.strideOut + column);
   float* entries = task.packA + kSumAFloats;
+  sum.runs = {};
+  if (task.m <= sum.rows) {
+    const int64_t depth = task.edges[task.shards] - task.edges[0];
+    sum.runs.addPart(task.upcoming, (task.n - column) * depth / 2, columns * depth / 2);
+  }
+  if (sum.swapped) sum.runs.add(out, columns * task.strideOut);
   for (int64_t shard = 0; shard < task.shards; shard++) {
     chainPanel(sum, block, j, columns, shard, entries, direct ? out : nullptr);
   }

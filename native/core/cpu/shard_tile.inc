@@ -31,6 +31,19 @@ struct ShardTile {
   TrailingAdamw* update;  // for a kernel that updates
 };
 
+template <int kRows, int kVectors>
+[[gnu::always_inline]] inline void endTile(const ShardTile& t, TileSums<kRows, kVectors>& sums) {
+#pragma GCC unroll 1
+  for (int below = 1; below <= t.additions; below++) {
+    const float* left = t.entry - below * kEntryFloats;
+#pragma GCC unroll 64
+    for (int i = 0; i < kRows * kVectors; i++) {
+      sums.of[i] = add(load(left + i / kVectors * kTileColumns + i % kVectors * kW), sums.of[i]);
+    }
+  }
+  sums.write(t.out, t.outStride);
+}
+
 // kPacked: a is packed in tiles of kRows. kUpdates: an update goes on between its steps.
 template <int kRows, int kVectors, bool kPacked, bool kUpdates = false>
 void shardTile(const ShardTile& t, RowsAhead* ahead) {
@@ -45,7 +58,7 @@ void shardTile(const ShardTile& t, RowsAhead* ahead) {
 #pragma GCC unroll 1
   for (int64_t left = rounds; left != 0; left--) {
     if (next != ahead->end) {
-      for (int64_t line = 0; line < kTileColumns; line += kLineFloats) prefetchFar(next + line);
+      prefetchFar(next, kTileColumns);
       next += ahead->stride;
     }
 #pragma GCC unroll 2
@@ -59,15 +72,23 @@ void shardTile(const ShardTile& t, RowsAhead* ahead) {
   for (int64_t left = t.depth - rounds * kStepsPerFetch; left > 0; left--) {
     sums.template extend<1>(a, 1, aDepth, b, kColumns);
   }
+  endTile(t, sums);
+}
+
+// The first tile of a whole panel reads that where it lies, and packs it for the tiles below.
+[[gnu::noinline]] void packingTile(const ShardTile& t, const float* b, int64_t stride,
+                                   float* packed) {
+  TileSums<kTileRows, kTileVectors> sums;
+  sums.read(t.resume ? t.entry : kZeros, t.resume ? kTileColumns : 0);
+  const float* a = t.a;
 #pragma GCC unroll 1
-  for (int below = 1; below <= t.additions; below++) {
-    const float* left = t.entry - below * kEntryFloats;
-#pragma GCC unroll 64
-    for (int i = 0; i < kRows * kVectors; i++) {
-      sums.of[i] = add(load(left + i / kVectors * kTileColumns + i % kVectors * kW), sums.of[i]);
-    }
+  for (int64_t left = t.depth; left > 0; left--, packed += kTileColumns) {
+    const float* row = b;
+    prefetchRow(packed + kStepsAhead * kTileColumns, kTileColumns);
+    sums.extend<1, kFetchesPacked>(a, 1, t.aDepth, b, stride);
+    copy(row, packed, kTileColumns);
   }
-  sums.write(t.out, t.outStride);
+  endTile(t, sums);
 }
 
 using ShardKernel = void (*)(const ShardTile&, RowsAhead*);

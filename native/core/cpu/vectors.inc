@@ -5,6 +5,22 @@ constexpr int64_t kLineFloats = 16;  // of a line of the first cache
 
 inline int64_t lesser(int64_t x, int64_t y) { return x < y ? x : y; }
 
+// Into the first cache, and into the second. To gcc a function that only prefetches does nothing,
+// and it drops the calls that it has not inlined: hence the asm.
+inline void prefetchRow(const float* row, int64_t count) {
+  for (int64_t line = 0; line < count; line += kLineFloats) __builtin_prefetch(row + line);
+  asm volatile("");
+}
+
+inline void prefetchFar(const float* row, int64_t count = 1) {
+  for (int64_t line = 0; line < count; line += kLineFloats) __builtin_prefetch(row + line, 0, 2);
+  asm volatile("");
+}
+
+inline Vector loadSome(const float* from, int64_t count) {
+  return count == kW ? load(from) : loadPart(from, count, 0);
+}
+
 inline void storePart(float* to, Vector x, int64_t count) {
   float padded[kWidth];
   store(padded, x);

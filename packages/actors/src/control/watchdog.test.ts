@@ -85,6 +85,7 @@ test('looks every 10 ms while turns run, and less often while none does', () => 
 /** One worker, and what the watchdog says of it. */
 function watched(
   turnLimitMs = 100,
+  turnReportMs = 20,
 ): { time: VirtualTime; words: Int32Array; log: string[]; watchdog: Watchdog } {
   const time = virtualTime();
   const words = new Int32Array(ThreadBlock.size / 4);
@@ -95,7 +96,7 @@ function watched(
     words,
     threads: 0,
     workers: 1,
-    turnReportMs: 20,
+    turnReportMs,
     turnLimitMs,
     turns: unwatched,
     onLongTurn: (worker, actor, ms) => log.push(`long ${worker} ${actor} ${ms}`),
@@ -147,6 +148,18 @@ test('WATCHDOG-3: time in native code counts for no limit, but for that of an ho
   expect(log).toEqual(['long 0 7 20', 'stuck 0']);
   watchdog.stop();
 });
+
+test.each([[20, 10], [100, 50], [60_000, 80]])(
+  'with reports after %i ms, looks at a native call every %i ms',
+  (turnReportMs, delayMs) => {
+    const { words, watchdog } = watched(100_000, turnReportMs);
+    words[turnSequence] = 1;
+    words[inNative] = 1;
+    expect([watchdog.sample(), watchdog.sample()]).toEqual([delayMs, delayMs]);
+    words[inNative] = 0;
+    expect(watchdog.sample()).toBe(10);
+  },
+);
 
 test('WATCHDOG-2: a worker that sleeps is woken, and ended only if it does not pass', () => {
   const { time, words, log, watchdog } = watched();

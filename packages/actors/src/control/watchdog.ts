@@ -1,6 +1,7 @@
 /**
  * Finds long turns by looking at the workers' turn words, not at clocks in turns (ACTORS-T3). Looks
- * every SAMPLE_MS while a worker runs turns, less often while none does.
+ * every SAMPLE_MS while a worker runs turns, less often while none does. While all turns are in
+ * native calls, from which a look takes a CPU, it looks twice in turnReportMs.
  *
  * WATCHDOG-1: a worker's sequence rises by 1 at both ends of a turn and by 2 at every pass of its
  *   loop. So one that is awake and stands still is in code of a user: a turn, an init, or what
@@ -74,7 +75,7 @@ export class Watchdog {
 
   start(): void {
     this.#timer = this.#parts.timers.after(this.#delayMs, () => {
-      this.#delayMs = this.sample() ? SAMPLE_MS : Math.min(IDLE_SAMPLE_MS, this.#delayMs * 2);
+      this.#delayMs = Math.min(this.sample(), this.#delayMs * 2);
       this.start();
     });
   }
@@ -93,13 +94,13 @@ export class Watchdog {
     this.#timer?.cancel();
   }
 
-  /** Looks once. True if a worker has run a turn since the last look, or is in one. */
-  sample(): boolean {
-    const { clock, words, threads, workers, turns } = this.#parts;
+  /** Looks once. Returns the milliseconds until the next look at most. */
+  sample(): number {
+    const { clock, words, threads, workers, turns, turnReportMs } = this.#parts;
     const nowMs = clock.monotonicMs();
     const sinceLookMs = nowMs - (this.#lookedMs ?? nowMs);
     this.#lookedMs = nowMs;
-    let active = false;
+    let delayMs = IDLE_SAMPLE_MS;
     for (let worker = 0; worker < workers; worker++) {
       if (this.#paused.has(worker)) continue;
       const at = threads + worker * THREAD_WORDS;
@@ -109,6 +110,8 @@ export class Watchdog {
         turns.spent(Atomics.load(words, at + ACTOR), sinceLookMs);
         Atomics.store(words, at + IS_LOOK_DUE, 1);
       }
+      const inNative = Atomics.load(words, at + NATIVE) !== 0;
+      const activeMs = inNative ? Math.max(SAMPLE_MS, turnReportMs / 2) : SAMPLE_MS;
       const seen = this.#seen[worker];
       if (seen === undefined || seen.sequence !== sequence) {
         this.#seen[worker] = {
@@ -121,22 +124,22 @@ export class Watchdog {
           ended: false,
         };
         turns.seen(worker, sequence, nowMs);
-        active = true;
+        delayMs = Math.min(delayMs, activeMs);
         continue;
       }
       if (!inTurn && Atomics.load(words, at + SLEEPING) !== 0) {
         this.#asleep(worker, seen, nowMs);
         continue;
       }
-      active = true;
-      const isNative = Atomics.load(words, at + NATIVE) !== 0 && seen.nativeMs < NATIVE_LIMIT_MS;
+      delayMs = Math.min(delayMs, activeMs);
+      const isNative = inNative && seen.nativeMs < NATIVE_LIMIT_MS;
       if (isNative) seen.nativeMs += sinceLookMs;
       const uncountedMs = isNative ? sinceLookMs : Math.max(0, sinceLookMs - GAP_MAX_MS);
       seen.sinceMs = seen.asleep ? nowMs : seen.sinceMs + uncountedMs;
       seen.asleep = false;
       this.#standing(worker, seen, nowMs, inTurn ? Atomics.load(words, at + ACTOR) : 0);
     }
-    return active;
+    return delayMs;
   }
 
   #asleep(worker: number, seen: Seen, nowMs: number): void {

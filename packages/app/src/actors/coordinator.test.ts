@@ -408,3 +408,9 @@ describe('coordinator of a resident run', () => {
     expect([...store.i32(store.blocks.predictions)]).toEqual(predictions);
   });
 });
+
+it('ends with the step in which the store was halted', async () => {
+  const { store, coordinator, kernels, peers } = await setUp();
+  for (const kernel of kernels) kernel.onRun = () => void (store.committed === 2 && store.halt());
+  expect(await coordinator.advance(peers, 9, () => true)).toMatchObject({ step: 3 });
+});

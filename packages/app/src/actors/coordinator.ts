@@ -123,13 +123,14 @@ export class Coordinator {
   }
 
   /**
-   * Takes steps until `to` of them are taken, or `isCurrent` says that this incarnation has ended.
+   * Takes steps until `to` of them are taken, the store is halted, or `isCurrent` says that this
+   * incarnation has ended.
    * @throws AppError APP_STEP_FAILED with its cause, if a step cannot be done.
    */
   async advance(peers: Peers, to: number, isCurrent: () => boolean): Promise<Advance> {
     this.#linked = 0;
     this.#redone = 0;
-    while (this.#store.committed < to && isCurrent()) {
+    while (this.#store.committed < to && !this.#store.isHalted && isCurrent()) {
       const step = this.#store.committed;
       await this.#retry(step, isCurrent, () => this.#resident === undefined
         ? this.#step(peers, step, to, isCurrent)

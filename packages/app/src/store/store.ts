@@ -122,7 +122,29 @@ export class Store {
     const { committed } = CommitRecord.word;
     const word = Atomics.compareExchange(this.#record, committed, swapped | from, next | to);
     const found = word & STEPS_MAX;
+    if (to >= Atomics.load(this.#record, CommitRecord.word.awaited)) this.endWait();
     return found === from || found === to;
+  }
+
+  /** Resolves when `step` is committed, or sooner by `endWait`. For one waiter at a time. */
+  async waitFor(step: number): Promise<void> {
+    const { awaited } = CommitRecord.word;
+    Atomics.store(this.#record, awaited, step);
+    if (this.committed < step) await Atomics.waitAsync(this.#record, awaited, step).value;
+  }
+
+  endWait(): void {
+    const { awaited } = CommitRecord.word;
+    if (Atomics.exchange(this.#record, awaited, 0) !== 0) Atomics.notify(this.#record, awaited);
+  }
+
+  /** Asks who takes the steps to end after the next commit. */
+  halt(): void {
+    Atomics.store(this.#record, CommitRecord.word.isHalted, 1);
+  }
+
+  get isHalted(): boolean {
+    return Atomics.load(this.#record, CommitRecord.word.isHalted) !== 0;
   }
 
   f32({ offset, sizeBytes }: Block): Float32Array {

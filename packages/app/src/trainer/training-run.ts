@@ -26,7 +26,7 @@ import type { Store } from '../store/store.js';
 import { LossLines } from './loss-lines.js';
 import type { OpenLine } from './loss-lines.js';
 import type { PlannedKill, ResolvedTrainOptions } from './options.js';
-import { StepRate } from './rate.js';
+import { Progress, REPORT_MS } from './progress.js';
 import type { Returns } from './returns.js';
 import type { MetricsLine, RunFolder } from './run-folder.js';
 import type { RunTree } from './run-tree.js';
@@ -54,8 +54,8 @@ export interface TrainingRunParts {
   readonly openLine: OpenLine;
 }
 
-/** Time that one piece should take: progress is shown, and a signal heeded, that often. */
-const PIECE_MS = 200;
+/** Time that one piece should take: metrics are written that often. Its end costs 2 ms. */
+const PIECE_MS = 1_000;
 /**
  * A piece of a resident run ends with a copy of the state, and lasts 1 ms for so many bytes of it:
  * over a link of 10 GB/s the copy is then 1 % of the time.
@@ -74,14 +74,12 @@ const ASKS_MAX = 32;
 export class TrainingRun {
   readonly #parts: TrainingRunParts;
   readonly #kills: PlannedKill[];
-  readonly #rate = new StepRate();
+  readonly #progress: Progress;
   readonly #lines: LossLines;
   /** Since the last line. */
   #linked = 0;
   #redone = 0;
   #isFull = false;
-  #loss = Number.NaN;
-  #hasDiverged = false;
   #accuracy = 0;
   #evaluatedStep = -1;
   #checkpointStep: number;
@@ -102,7 +100,8 @@ export class TrainingRun {
     this.#kills = parts.options.kills
       .filter(({ atStep }) => atStep >= committed)
       .toSorted((a, b) => a.atStep - b.atStep);
-    this.#rate.mark(committed, nowMs);
+    const { runtime: { clock }, options: { observer } } = parts;
+    this.#progress = new Progress({ ...parts, clock, observer });
   }
 
   /** Fraction of the held-out labels predicted right when they were last predicted. */
@@ -117,9 +116,13 @@ export class TrainingRun {
   async run(): Promise<boolean> {
     const { store, plan, options } = this.#parts;
     const aborted = (): boolean => options.signal?.aborted === true;
+    const halt = (): void => store.halt();
+    options.signal?.addEventListener('abort', halt);
     try {
       while (store.committed < plan.steps && !aborted()) await this.#piece();
     } finally {
+      options.signal?.removeEventListener('abort', halt);
+      halt();
       // Also after a failure: the folder is given back next (RUN-3).
       await Promise.allSettled([this.#appended, this.#checkpoint]);
     }
@@ -148,14 +151,14 @@ export class TrainingRun {
   async #piece(): Promise<void> {
     const { store, runtime, plan } = this.#parts;
     const from = store.committed;
-    const [advance] = await Promise.all([this.#advance(this.#nextTarget(from)), this.#kill(from)]);
-    const { step, linked, redone } = advance;
+    const to = this.#nextTarget(from);
+    const piece = Promise.all([this.#advance(to), this.#kill(from)]);
+    const [{ step, linked, redone }] = await this.#progress.during(piece, to);
+    if (step === from) return;
     this.#linked += linked;
     this.#redone += redone;
     const nowMs = runtime.clock.monotonicMs();
-    this.#rate.mark(step, nowMs);
     const ended = this.#endLines(from, step);
-    this.#report(step);
     await this.#appended;
     this.#appended = this.#appendLines(ended, nowMs);
     this.#appended.catch(() => undefined); // thrown where it is awaited
@@ -171,11 +174,12 @@ export class TrainingRun {
 
   /** The end of the next piece: at most the end of the epoch, or the next kill. */
   #nextTarget(from: number): number {
-    const { plan } = this.#parts;
-    const perSecond = this.#rate.stepsPerSecond;
-    const pieceMs = Math.max(PIECE_MS, residentBytes(plan) / STATE_BYTES_PER_MS);
-    const wanted = perSecond === 0 ? FIRST_PIECE_STEPS : Math.round((perSecond * pieceMs) / 1_000);
-    const steps = Math.min(Math.max(wanted, 1), PIECE_STEPS_MAX);
+    const { plan, options } = this.#parts;
+    const pieceMs = plan.blocks.resident === undefined
+      ? Math.min(PIECE_MS, options.checkpointEveryMs)
+      : residentBytes(plan) / STATE_BYTES_PER_MS;
+    const wanted = this.#progress.stepsIn(Math.max(REPORT_MS, pieceMs)) ?? FIRST_PIECE_STEPS;
+    const steps = Math.min(wanted, PIECE_STEPS_MAX);
     const epochEnd = (Math.floor(from / plan.stepsPerEpoch) + 1) * plan.stepsPerEpoch;
     const kill = this.#kills.find(({ atStep }) => atStep > from)?.atStep ?? plan.steps;
     return Math.min(from + steps, epochEnd, kill, plan.steps);
@@ -220,49 +224,18 @@ export class TrainingRun {
   #endLines(from: number, to: number): readonly EndedLine[] {
     const { store } = this.#parts;
     const ended: EndedLine[] = [];
-    let sum = 0;
     for (let step = from + 1; step <= to; step += 1) {
-      const stepLoss = store.lossOf(step);
-      sum += stepLoss;
-      if (!Number.isFinite(stepLoss)) this.#diverge(step, stepLoss);
-      const loss = this.#lines.add(step, stepLoss);
+      const loss = this.#lines.add(step, store.lossOf(step));
       if (loss !== undefined) ended.push({ step, loss });
     }
-    if (to > from) this.#loss = sum / (to - from);
     return ended;
-  }
-
-  /** Says so once. The run goes on, as IEEE 754 has it. */
-  #diverge(step: number, loss: number): void {
-    if (this.#hasDiverged) return;
-    this.#hasDiverged = true;
-    const text = `the loss of step ${step} is ${loss}; is the learning rate too high?`;
-    this.#parts.options.observer.onEvent({ kind: 'note', text });
-  }
-
-  #report(step: number): void {
-    const { plan, definition, options } = this.#parts;
-    const perSecond = this.#rate.stepsPerSecond;
-    const left = plan.steps - step;
-    options.observer.onEvent({
-      kind: 'progress',
-      progress: {
-        step,
-        steps: plan.steps,
-        epoch: Math.min(Math.ceil(step / plan.stepsPerEpoch), definition.epochs),
-        epochs: definition.epochs,
-        loss: this.#loss,
-        samplesPerSecond: perSecond * definition.batch,
-        remainingMs: this.#rate.isSteady ? (left / perSecond) * 1_000 : undefined,
-      },
-    });
   }
 
   /** What is measured goes with the last of the lines. */
   async #appendLines(ended: readonly EndedLine[], nowMs: number): Promise<void> {
     if (ended.length === 0) return;
-    const { definition, plan, node } = this.#parts;
-    const samplesPerSecond = this.#rate.stepsPerSecond * definition.batch;
+    const { plan, node } = this.#parts;
+    const { samplesPerSecond } = this.#progress;
     const isMeasured = nowMs - this.#measuredMs >= MEASURE_EVERY_MS;
     if (isMeasured) this.#measuredMs = nowMs;
     const counted = { samplesPerSecond, linked: this.#linked, redone: this.#redone };

@@ -39,14 +39,14 @@ void compare(int32_t m, int32_t k, int32_t n, Map map, bool fuses) {
 // Random steps over the product, a row and a constant, into two outs and two registers. As an
 // epilogue they pass numbers on in the processor's registers, and apart through their places.
 void compareChain(uint32_t seed) {
-  constexpr int32_t m = 24, k = 256, n = 128, kSteps = 9, kConstant = 4, kOne = 0x3f800000;
+  constexpr int32_t m = 56, k = 128, n = 128, kSteps = 9, kConstant = 4, kOne = 0x3f800000;
   constexpr int32_t kTargets[] = {2, 3, 5, 6};
   constexpr uint32_t kBytes = 4 * k * n;
   std::mt19937 random(seed);
   ProgramWords program;
   const int32_t a = program.value({m, k}, 0, 0);
   const int32_t b = program.value({k, n}, 0, kBytes);
-  const auto matrix = [&](uint32_t i) { return program.value({m, n}, 0, (16 + i) * kBytes / 8); };
+  const auto matrix = [&](uint32_t i) { return program.value({m, n}, 0, (4 + i) * kBytes / 2); };
   const int32_t product = matrix(0);
   std::vector<int32_t> fields{2, 2, 1, 3, kSteps, 1, -1};
   fields.insert(fields.end(), {product, program.value({n}, 0, 0), matrix(1), matrix(2), kOne});
@@ -66,9 +66,9 @@ void compareChain(uint32_t seed) {
   program.op(OpKind::map, fields);
   // Tiles of so small a product ask for the map's arrays only where another is upcoming.
   program.op(OpKind::matmul, {program.value({1, k}, 0, 0), b,
-                              program.value({1, n}, 0, 19 * kBytes / 8), -1, -1, 0});
+                              program.value({1, n}, 0, 7 * kBytes / 2), -1, -1, 0});
   const auto look = [](const DecodedProgram& decoded) { CHECK(hasEpilogue(decoded, 0, 1)); };
-  if (!runsAsApart(program, randomFloats(seed, 3 * k * n), look)) printf("  chain %u\n", seed);
+  if (!runsAsApart(program, randomFloats(seed, 4 * k * n), look)) printf("  chain %u\n", seed);
 }
 
 }  // namespace

@@ -108,7 +108,9 @@ constexpr int64_t kGroupFloats = kGroupVectors * kW;
       const auto read = [&](int i) { return Numbers::read(first(step->of[i])); };
       if (!step->follows) x = read(0);
       if (step->function == ElementFunction::multiply) [[likely]] {
-        x = mul(x, read(1));
+        const Place y = places[step->of[1]];
+        if (y.uniform) x = mul(x, spreadAs(x, *y.at));
+        else x = mul(x, read(1));
       } else if (step->function == ElementFunction::pick) {
         x = pickGreater(x, read(1), read(2), read(3));
       } else {

@@ -3,7 +3,8 @@
  * loop of such awaits is one stretch, and would be ended as a turn that takes too long.
  *
  * STRETCH-1: `go` gives a settled promise only within STRETCH_MS from the first call since the
- *   thread's timers had their turn; then one that is settled by them.
+ *   thread's timers had their turn; then one that is settled by them, or by a worker's loop as soon
+ *   as libuv has had a turn: a timer may be a millisecond late.
  */
 import type { Clock, Timer, Timers } from '@ganglion/runtime/contract';
 
@@ -26,6 +27,10 @@ export class Stretch {
 
   constructor(time: StretchTime) {
     this.#time = time;
+  }
+
+  get isOpen(): boolean {
+    return this.#timer !== undefined;
   }
 
   /** What a call returns that had nothing to wait for. */

@@ -60,6 +60,7 @@ interface Prepared extends Pick<Waiter, 'send'> {
 interface Receiver {
   readonly low: number;
   readonly high: number;
+  readonly key: string;
 }
 
 /** The waiters for one receiver, in order. */
@@ -75,7 +76,7 @@ type Target = Readonly<Record<string, (first: unknown, second: unknown) => Promi
 /** See the file's header. */
 export class WaitingTells {
   readonly #thread: ActorThread;
-  readonly #stretch: Stretch;
+  readonly stretch: Stretch;
   readonly #lines = new Map<string, Line>();
   #size = 0;
   /** No deadline is earlier. */
@@ -88,7 +89,7 @@ export class WaitingTells {
 
   constructor(thread: ActorThread) {
     this.#thread = thread;
-    this.#stretch = new Stretch(thread);
+    this.stretch = new Stretch(thread);
   }
 
   /** How many wait. */
@@ -99,7 +100,7 @@ export class WaitingTells {
   /** The object behind `ref.tellWait`. @throws what `ref.tell` throws */
   target(low: number, high: number, behaviour: number): object {
     this.#thread.tellTarget(low, high, behaviour);
-    const to = { low, high };
+    const to = { low, high, key: `${low} ${high}` };
     const methods = (this.#thread.programs[behaviour]?.messages ?? []).map((message) => {
       const method: Target[string] = (first, second) =>
         message.bare
@@ -112,12 +113,12 @@ export class WaitingTells {
 
   /** Sends what has room now, in order. */
   retry(): void {
-    for (const [key, line] of this.#lines) {
+    for (const line of this.#lines.values()) {
       // A call that was heard would keep the thread awake while it waits for slots or the heap.
       line.call = 0;
       // Room that was made before the call is seen here; for what is made later the call is heard.
       while (this.#advance(line) === 'full' && this.#call(line) && this.#mayFit(line));
-      if (line.waiters.size === 0) this.#lines.delete(key);
+      if (line.waiters.size === 0) this.#lines.delete(line.key);
     }
   }
 
@@ -154,7 +155,7 @@ export class WaitingTells {
   /** Rejects everything that waits, and whatever comes later. */
   failAll(error: () => ActorsError): void {
     this.#stopped = error;
-    this.#stretch.end();
+    this.stretch.end();
     this.#timer?.cancel();
     this.#timer = undefined;
     for (const { waiters } of this.#lines.values())
@@ -168,9 +169,9 @@ export class WaitingTells {
     try {
       if (this.#stopped !== undefined) throw this.#stopped();
       const timeoutMs = timeoutOf('tellWait', options, tellWaitDefaults.timeoutMs);
-      const isFirst = this.#lines.size === 0 || !this.#lines.has(keyOf(to));
+      const isFirst = this.#lines.size === 0 || !this.#lines.has(to.key);
       if (isFirst && this.#mayFit(to) && hasRoom(() => message.tell(to.low, to.high, payload)))
-        return this.#stretch.go();
+        return this.stretch.go();
       return this.#wait(to, message, payload, timeoutMs);
     } catch (error) {
       return Promise.reject(error);
@@ -203,11 +204,11 @@ export class WaitingTells {
         },
       };
       this.#size += 1;
-      const { low, high } = to;
+      const { low, high, key } = to;
       // Only now: a getter of the payload may have begun it.
-      const line = this.#lines.get(keyOf(to));
+      const line = this.#lines.get(key);
       if (line === undefined)
-        this.#lines.set(keyOf(to), { low, high, call: 0, waiters: new Set([waiter]) });
+        this.#lines.set(key, { low, high, key, call: 0, waiters: new Set([waiter]) });
       else line.waiters.add(waiter);
       this.#earliestMs = Math.min(this.#earliestMs, waiter.deadlineMs);
       this.#pauseMs = PAUSE_MIN_MS;
@@ -222,10 +223,11 @@ export class WaitingTells {
     const thread = this.#thread;
     if (fields !== undefined) {
       message.checkFields(payload);
-      const copy = Object.fromEntries(fields.map((name) => {
+      const copy: Record<string, unknown> = {};
+      for (const name of fields) {
         const given = fieldOf(payload, name);
-        return [name, checkedGpuRef(given, thread.system) ?? given];
-      }));
+        copy[name] = checkedGpuRef(given, thread.system) ?? given;
+      }
       if (field === undefined) return { send: () => tell(low, high, copy) };
       const buffer = thread.buffers.move(fieldOf(payload, field), THREAD_OWNER, taker);
       return { send: () => tell(low, high, { ...copy, [field]: buffer }), buffer };
@@ -314,10 +316,6 @@ export class WaitingTells {
       if (waiters.size === 0) this.#lines.delete(key);
     }
   }
-}
-
-function keyOf({ low, high }: Receiver): string {
-  return `${low} ${high}`;
 }
 
 /** True if it was sent, false if there is no room. */

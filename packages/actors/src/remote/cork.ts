@@ -7,7 +7,7 @@
  */
 import type { Poller } from '../poller.js';
 
-/** With full mailboxes of the default size, about 2,000 messages and half a millisecond. */
+/** With full mailboxes of the default size, about 3,000 messages and half a millisecond. */
 export const ROUNDS_MAX = 12;
 
 /** Mail on its way into a pack. */

@@ -66,7 +66,9 @@ export class Pack {
     const at = this.#end;
     const end = at + REPEAT_HEAD_BYTES + tell.bytes;
     if (target !== this.#target || end > PACK_BYTES) {
-      this.addPlainTell(target, { ...tell, word });
+      // Not spread: that would be another shape to V8.
+      const { low, high, detail, words, bytes } = tell;
+      this.addPlainTell(target, { low, high, detail, words, word, bytes });
       return;
     }
     this.#end = end;

@@ -6,6 +6,7 @@ import type { ActorRef } from '../contract/ref.js';
 import { countDeadLetters } from '../dead-letters.js';
 import { fillHeap } from '../fixtures/near-node.js';
 import { gpuRef, ref, reply, u32, value } from '../kinds.js';
+import { ActorBlock } from '../layouts.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedSystem } from '../testing/stepped.js';
@@ -119,6 +120,26 @@ test('WAITING-2: a stand-in whose mail has left calls who waits for room', async
   waits.retry();
   await Promise.all(sent);
   expect(await settled(nodes, counter.ask.get())).toBe(300);
+});
+
+test('STAND-IN-4: who has waited gets more room, which ends with the stand-in', async () => {
+  const nodes = cluster('a', 'b');
+  const near = nodes.system('a');
+  const counter = near.spawnOn('b', Counter, { count: 0 });
+  await nodes.settle();
+  expect(counter.room).toBe(160);
+  while (counter.room > 0) counter.tell.increment({ by: 1 });
+  const sent = counter.tellWait.fail();
+  await nodes.settle();
+  expect(counter.room).toBe(252);
+  const { words, waits } = near.main;
+  const block = near.main.blockOf(counter.id.index);
+  waits.retry();
+  await sent;
+  await nodes.settle();
+  const { localDebt, remoteDebt } = ActorBlock.plain;
+  expect(counter.alive).toBe(false);
+  expect([words[block + localDebt], words[block + remoteDebt]]).toEqual([0, 0]);
 });
 
 test('WAITING-2: who waits writes nothing where the next actor of a block has state', async () => {

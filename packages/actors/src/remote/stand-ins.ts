@@ -8,6 +8,8 @@
  *   its end, which refuses the mail that waits.
  * STAND-IN-3: a block that goes from actor to actor counts their starts on, for a monitor takes two
  *   exits of one number for one.
+ * STAND-IN-4 (ACTORS-O4): for a sender that waits, nearly all credits go to the remote end, since
+ *   each filling costs two switches of threads. The block's next actor has the usual two ends.
  */
 import { indexOfId } from '../actor-id.js';
 import { ActorsError } from '../errors.js';
@@ -25,6 +27,8 @@ import type { Peer, StandIn } from './peer.js';
 import type { ToldExit } from './told-exit.js';
 
 const { plain, word } = ActorBlock;
+/** STAND-IN-4: for mail that the control thread passes on. */
+const CREDITS_KEPT = 4;
 
 /** See the file's header. */
 export class StandIns {
@@ -88,8 +92,16 @@ export class StandIns {
     // With half of the room: a wake-up costs more than many messages.
     const block = this.#thread.blockOf(standIn.index);
     if (Atomics.load(words, block + word.remoteDebt) > memory.mailboxCapacity / 4) return false;
+    this.#lend(block, Math.max(0, mail.localHalf - CREDITS_KEPT - words[block + plain.localDebt]));
     mail.notices.wake(Atomics.exchange(words, waiter, 0));
     return true;
+  }
+
+  /** Moves credits from the owner's end to the remote one, or back if they are below 0. */
+  #lend(block: number, credits: number): void {
+    const { words, mail } = this.#thread;
+    words[block + plain.localDebt] += credits;
+    mail.atomics.add(block + word.remoteDebt, 0 - credits);
   }
 
   /** The actor of an adopted block is known and runs. */
@@ -182,8 +194,10 @@ export class StandIns {
   /** The actor has ended for good, or there is none. */
   ended(standIn: StandIn, exit: ToldExit): void {
     const { index } = standIn;
-    const now = this.#thread.words[this.#thread.blockOf(index) + word.incarnation];
-    const { reason, incarnation = now, text } = exit;
+    const { words } = this.#thread;
+    const block = this.#thread.blockOf(index);
+    const { reason, incarnation = words[block + word.incarnation], text } = exit;
+    this.#lend(block, 0 - words[block + plain.localDebt]);
     this.#byIndex.delete(index);
     this.#forget(standIn);
     this.#thread.dropped.clear(index);

@@ -138,3 +138,18 @@ test('LOOP-4: mail gathers after a stream, in stack or ring, and not after a few
   await running;
   expect(counts).toEqual([1, 1, 1, 2]);
 });
+
+test('STRETCH-1: a turn of libuv ends a stretch, before any timer does', async () => {
+  const stepped = steppedSystem({ behaviours: [One] });
+  const [{ thread, scheduler }] = stepped.workers;
+  const { stretch } = thread.waits;
+  await stretch.go();
+  expect(stretch.isOpen).toBe(true);
+  const loop = new WorkerLoop(thread, scheduler, { mayIdleSpin: () => false });
+  const running = loop.run();
+  await untilAsleep(thread);
+  const { isOpen } = stretch;
+  loop.stop();
+  await running;
+  expect(isOpen).toBe(false);
+});

@@ -79,7 +79,7 @@ export class WorkerLoop {
         if (this.scheduler.idle && !this.spinsToWork()) await this.wait();
       } else {
         clock.leave();
-        await immediate();
+        await this.immediate();
         clock.look();
         this.yielded();
       }
@@ -135,6 +135,13 @@ export class WorkerLoop {
     });
   }
 
+  /** Gives libuv a turn, which ends a stretch (STRETCH-1). */
+  private immediate(): Promise<void> {
+    const { stretch } = this.thread.waits;
+    if (stretch.isOpen) setImmediate(() => stretch.end());
+    return new Promise((resolve) => void setImmediate(resolve));
+  }
+
   /** libuv has had its turn, at the last look. */
   private yielded(): void {
     this.sinceYield = 0;
@@ -168,7 +175,7 @@ export class WorkerLoop {
       // Nothing of this thread runs while it polls, so its promises go on to their end first.
       const isLibuvDue = clock.leftMs <= POLL_MS;
       if (isLibuvDue) this.yielded();
-      await (isLibuvDue ? immediate() : tick());
+      await (isLibuvDue ? this.immediate() : tick());
       const hasWork = !this.scheduler.idle || this.pollsToWork(poller);
       this.woken.forget();
       if (hasWork) {
@@ -196,7 +203,7 @@ export class WorkerLoop {
 
   private async rest(): Promise<void> {
     // Promises and what waits in libuv may make actors runnable without another thread's help.
-    await immediate();
+    await this.immediate();
     if (!this.scheduler.idle || !this.running) return;
     const { mail, waits } = this.thread;
     const { runQueue, notices } = mail;
@@ -211,11 +218,5 @@ export class WorkerLoop {
 function tick(): Promise<void> {
   return new Promise((resolve) => {
     process.nextTick(resolve);
-  });
-}
-
-function immediate(): Promise<void> {
-  return new Promise((resolve) => {
-    setImmediate(resolve);
   });
 }

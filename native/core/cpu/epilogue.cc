@@ -80,11 +80,11 @@ void Epilogue::run(const float* first, int64_t productRows, bool fetched) {
   const int64_t to = from + productRows * product_.columns();
   const int64_t length = task_.length;
   while (from < to) {
-    if (sincePoll_ >= betweenPolls_) {
+    const int64_t count = std::min(to - from, betweenPolls_);
+    if (sincePoll_ + count > betweenPolls_) {
       if (engine_.lanes.stopped(lane_)) return;
       sincePoll_ = 0;
     }
-    const int64_t count = std::min(to - from, betweenPolls_);
     task_.from = from % length;
     task_.to = std::min(length, task_.from + count);
     const int64_t rows = task_.to - task_.from == length ? count / length : 1;

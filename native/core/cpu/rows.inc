@@ -86,8 +86,8 @@ inline void addRows(const float* a, int64_t stride, int64_t rows, int64_t count,
                     Vector (&lanes)[kSumLanes]) {
   for (int64_t row = 0; row < rows; row += kSumLanes) {
 #pragma GCC unroll 16
-    for (int l = 0; l < kSumLanes; l++, a += stride) {
-      if (row + l < rows) lanes[l] = add(lanes[l], loadSome(a, count));
+    for (int l = 0; l < kSumLanes; l++) {
+      if (row + l < rows) lanes[l] = add(lanes[l], loadSome(a + (row + l) * stride, count));
     }
   }
 }
@@ -106,7 +106,7 @@ inline Vector columnSumVector(const float* a, int64_t stride, int64_t rows, int6
     if (polling.stopsAfter(some * kFetchWork)) break;
   }
 #pragma GCC unroll 4
-  for (int level = 1; level <= 4; level++) {
+  for (int level = 1; level <= __builtin_ctz(kSumLanes); level++) {
     const int width = kSumLanes >> level;
 #pragma GCC unroll 8
     for (int i = 0; i < width; i++) lanes[i] = add(lanes[i], lanes[i + width]);

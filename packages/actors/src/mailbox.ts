@@ -9,7 +9,7 @@
  *   the owner's and may fall an eighth of the capacity below zero before the surplus goes back to
  *   the remote end, which is that much larger: so a remote sender is refused only while half of the
  *   capacity waits. An actor's own timers and returned letters count and are never refused: they
- *   may come on top.
+ *   may come on top. A stand-in shares its credits otherwise (STAND-IN-4).
  * MAILBOX-4: looks at `owner`, the id and the remote stack are plain loads where a stale answer
  *   is as good: only this thread can make `owner` this thread or end that; an id that changes now
  *   could have changed a moment later; mail that a look misses is announced by NOTICE-1, or was

@@ -149,7 +149,7 @@ test('WATCHDOG-3: time in native code counts for no limit, but for that of an ho
   watchdog.stop();
 });
 
-test.each([[20, 10], [100, 50], [60_000, 80]])(
+test.each([[20, 10], [500, 50], [60_000, 80]])(
   'with reports after %i ms, looks at a native call every %i ms',
   (turnReportMs, delayMs) => {
     const { words, watchdog } = watched(100_000, turnReportMs);

@@ -1,7 +1,7 @@
 /**
  * Finds long turns by looking at the workers' turn words, not at clocks in turns (ACTORS-T3). Looks
  * every SAMPLE_MS while a worker runs turns, less often while none does. While all turns are in
- * native calls, from which a look takes a CPU, it looks twice in turnReportMs.
+ * native calls, from which a look takes a CPU, it may wait for a tenth of turnReportMs.
  *
  * WATCHDOG-1: a worker's sequence rises by 1 at both ends of a turn and by 2 at every pass of its
  *   loop. So one that is awake and stands still is in code of a user: a turn, an init, or what
@@ -111,7 +111,7 @@ export class Watchdog {
         Atomics.store(words, at + IS_LOOK_DUE, 1);
       }
       const inNative = Atomics.load(words, at + NATIVE) !== 0;
-      const activeMs = inNative ? Math.max(SAMPLE_MS, turnReportMs / 2) : SAMPLE_MS;
+      const activeMs = inNative ? Math.max(SAMPLE_MS, turnReportMs / 10) : SAMPLE_MS;
       const seen = this.#seen[worker];
       if (seen === undefined || seen.sequence !== sequence) {
         this.#seen[worker] = {

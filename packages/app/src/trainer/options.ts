@@ -155,7 +155,7 @@ export function resolveTrainOptions(options: TrainOptions): ResolvedTrainOptions
 function requireTypes({ observer, signal, name = '', runs }: ResolvedTrainOptions): void {
   const wrong = [
     typeof observer?.onEvent !== 'function' && 'observer has no function onEvent',
-    signal !== undefined && typeof signal?.addEventListener !== 'function' &&
+    signal !== undefined && !(signal instanceof AbortSignal) &&
       'signal is none, such as that of an AbortController',
     typeof name !== 'string' && 'name is no string',
     typeof runs !== 'string' && 'runs is no string',

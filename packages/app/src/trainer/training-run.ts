@@ -54,7 +54,7 @@ export interface TrainingRunParts {
   readonly openLine: OpenLine;
 }
 
-/** Time that one piece should take: metrics are written that often. Its end costs 2 ms. */
+/** Of a piece of a run in host memory: metrics are written that often. Its end costs 2 ms. */
 const PIECE_MS = 1_000;
 /**
  * A piece of a resident run ends with a copy of the state, and lasts 1 ms for so many bytes of it:
@@ -115,7 +115,7 @@ export class TrainingRun {
    */
   async run(): Promise<boolean> {
     const { store, plan, options } = this.#parts;
-    const aborted = (): boolean => options.signal?.aborted === true;
+    const aborted = (): boolean => store.isHalted || options.signal?.aborted === true;
     const halt = (): void => store.halt();
     options.signal?.addEventListener('abort', halt);
     try {
@@ -174,9 +174,10 @@ export class TrainingRun {
 
   /** The end of the next piece: at most the end of the epoch, or the next kill. */
   #nextTarget(from: number): number {
-    const { plan, options } = this.#parts;
+    const { plan, options, runtime } = this.#parts;
+    const checkpointAtMs = this.#checkpointMs + options.checkpointEveryMs;
     const pieceMs = plan.blocks.resident === undefined
-      ? Math.min(PIECE_MS, options.checkpointEveryMs)
+      ? Math.min(PIECE_MS, checkpointAtMs - runtime.clock.monotonicMs())
       : residentBytes(plan) / STATE_BYTES_PER_MS;
     const wanted = this.#progress.stepsIn(Math.max(REPORT_MS, pieceMs)) ?? FIRST_PIECE_STEPS;
     const steps = Math.min(wanted, PIECE_STEPS_MAX);

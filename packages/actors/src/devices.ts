@@ -1,6 +1,7 @@
 // Kernel actors
 export { KernelActor } from './devices/kernel-actor.js';
 export type { KernelArguments } from './devices/kernel-actor.js';
+export { openBarrier } from './devices/barrier.js';
 export type { BackendName } from './devices/open-backend.js';
 export type {
   Bindings, CopyRequest, KernelInfo, LaunchRequest, LoadedProgram, LoadRequest, ResidentBuffer,

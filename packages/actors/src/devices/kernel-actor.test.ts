@@ -12,6 +12,7 @@ import { child, supervisor } from '../supervisor-spec.js';
 import { steppedSystem } from '../testing/stepped.js';
 import type { SteppedSystem } from '../testing/stepped.js';
 import { resultOf } from './answer.js';
+import { openBarrier } from './barrier.js';
 import { deviceSupervisor } from './device-supervisor.js';
 import type { DeviceSupervisorOptions } from './device-supervisor.js';
 import type { GpuRef } from '../contract/gpu-ref.js';
@@ -106,6 +107,23 @@ function refusal(code: GpuErrorCode, message: string): unknown {
 }
 
 const load = { id: 7, program: DOUBLE, bindings: [] };
+
+it.each([[1, 0, 12], [2, 2, 0]])(
+  'runBoth, alone at a barrier of %i, replies %i',
+  async (parties, answer, result) => {
+    const { run, kernel } = await setUp();
+    const round = openBarrier(new Int32Array(floats.buffer, 64, 1), parties);
+    const request = { first: 0, second: 1, bindings: 0, arena: 1, offset: 64, round };
+    expect(await run(kernel.ask.runBoth(request))).toBe(1);
+    for (const id of [0, 1]) {
+      const bindings = [[block(16 * id, 16), block(16 * id + 16, 16)]];
+      resultOf(await run(kernel.ask.load({ id, program: DOUBLE, bindings })));
+    }
+    floats.fill(0, 0, 12).fill(3, 0, 4);
+    expect(await run(kernel.ask.runBoth(request))).toBe(answer);
+    expect([floats[4], floats[8]]).toEqual([6, result]);
+  },
+);
 
 describe('KernelActor', () => {
   it('KERNELS-M3: runs programs for others, on buffers that their messages name', async () => {

@@ -6,9 +6,9 @@
  *   of a GpuError. The context goes on.
  * LOSS-2: a device that was lost or has failed is answered in the same way, and ends the actor;
  *   the cause is in the text of the exit.
- * LOSS-3: `run` and `unload` answer a number, without room for a cause. There every refusal is
- *   an exit. What `run` runs works in arenas, which outlive contexts, and in resident buffers,
- *   which do not.
+ * LOSS-3: `run`, `runBoth` and `unload` answer a number, without room for a cause. There every
+ *   refusal is an exit. What they run works in arenas, which outlive contexts, and in resident
+ *   buffers, which do not.
  * LOSS-4: context n is that of incarnation n. Memory of another context, or of another device,
  *   is refused with GPU_STALE_SLOT, and nothing is read or written.
  * LOSS-5: every start makes a new context, by the same factory. Where there is no device the
@@ -24,6 +24,7 @@ import type { ActorRef } from '../contract/ref.js';
 import type { Relating } from '../contract/relations.js';
 import { f64, ref, reply, u32, value } from '../kinds.js';
 import type { Answer } from './answer.js';
+import { passBarrier } from './barrier.js';
 import { DeviceContext } from './device-context.js';
 import type {
   CopyRequest, KernelInfo, LaunchRequest, LoadedProgram, LoadRequest,
@@ -43,6 +44,7 @@ export interface KernelArguments {
 
 const DONE = 0;
 const NOT_LOADED = 1;
+const FIRST_ONLY = 2;
 
 /** What answering needs of `self`. */
 interface Answerer {
@@ -78,6 +80,13 @@ export const KernelActor = actor(import.meta.url, 'KernelActor', {
     /** Runs a loaded program on memory of the device. */
     launch: reply(value<LaunchRequest>(), value<Answer<void>>()),
     run: reply({ program: u32, bindings: u32 }, u32),
+    /**
+     * As `run`, of `first` and then, when all parties of `round` have run theirs, of `second`. The
+     * word of `openBarrier` is at byte `offset` of `arena`. The worker waits there for up to 10 ms;
+     * if that was in vain it replies 2, and `second` has not run.
+     */
+    runBoth: reply(
+      { first: u32, second: u32, bindings: u32, arena: u32, offset: u32, round: u32 }, u32),
     unload: reply({ program: u32 }, u32),
     info: reply(value<KernelInfo>()),
   },
@@ -98,6 +107,15 @@ export const KernelActor = actor(import.meta.url, 'KernelActor', {
       const { program, bindings } = message;
       const hasRun = orExit(self, (context) => context.run(program, bindings));
       message.reply(hasRun ? DONE : NOT_LOADED);
+    },
+    runBoth: (self, message) => {
+      const { first, second, bindings, arena, offset, round } = message;
+      message.reply(orExit(self, (context) => {
+        const barrier = new Int32Array(arenaOf(self.arenas, arena).memory.buffer, offset, 1);
+        if (!context.run(first, bindings)) return NOT_LOADED;
+        if (!passBarrier(barrier, round)) return FIRST_ONLY;
+        return context.run(second, bindings) ? DONE : NOT_LOADED;
+      }));
     },
     unload: (self, message) => {
       const wasLoaded = orExit(self, (context) => context.unload(message.program));
@@ -159,13 +177,12 @@ function exitOf(context: DeviceContext, error: GpuError): GpuError {
   return new GpuError(code, `${code}: ${message}`, { cause: error });
 }
 
-function allocatorOf(
-  arenas: readonly HostArena[],
-  { arena: id, offset, sizeBytes }: Block,
-): Allocator {
+function allocatorOf(arenas: readonly HostArena[], { arena, offset, sizeBytes }: Block): Allocator {
+  return createAllocator({ arena: arenaOf(arenas, arena), offset, sizeBytes });
+}
+
+function arenaOf(arenas: readonly HostArena[], id: number): HostArena {
   const arena = arenas.find((candidate) => candidate.id === id);
-  if (arena === undefined) {
-    throw new ActorsError('ACTORS_OPTION_INVALID', `the system has no arena ${id} (option arenas)`);
-  }
-  return createAllocator({ arena, offset, sizeBytes });
+  if (arena !== undefined) return arena;
+  throw new ActorsError('ACTORS_OPTION_INVALID', `the system has no arena ${id} (option arenas)`);
 }

@@ -62,6 +62,8 @@ class FakeKernel implements KernelPeer {
       this.#backend.launch(executable, slots?.[bindings] ?? []);
       return 0;
     },
+    // In one thread nobody comes to a barrier in time.
+    runBoth: async ({ first, bindings }) => await this.ask.run({ program: first, bindings }) || 2,
   };
 
   /** A restart: programs and buffers are gone. */
@@ -413,4 +415,11 @@ it('ends with the step in which the store was halted', async () => {
   const { store, coordinator, kernels, peers } = await setUp();
   for (const kernel of kernels) kernel.onRun = () => void (store.committed === 2 && store.halt());
   expect(await coordinator.advance(peers, 9, () => true)).toMatchObject({ step: 3 });
+});
+
+it('asks for no update if all kernel actors have passed the barrier', async () => {
+  const { coordinator, kernels, peers } = await setUp();
+  for (const kernel of kernels) kernel.ask.runBoth = async () => 0;
+  expect(await coordinator.advance(peers, 2, always)).toMatchObject({ step: 2 });
+  expect(kernels.map(({ runs }) => runs)).toEqual([[], []]);
 });

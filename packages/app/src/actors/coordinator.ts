@@ -10,7 +10,7 @@
  *   (NUMERICS-N8).
  */
 import { ActorsError } from '@ganglion/actors';
-import { resultOf } from '@ganglion/actors/devices';
+import { openBarrier, resultOf } from '@ganglion/actors/devices';
 import type { Answer, LoadRequest } from '@ganglion/actors/devices';
 import { shardEdges } from '@ganglion/gpu';
 import type { Segment } from '@ganglion/gpu';
@@ -30,11 +30,15 @@ import { wholeStep } from '../store/whole-step.js';
 import { ContextLost, placeOf, ResidentState } from './resident-state.js';
 import type { CopyPeer } from './resident-state.js';
 
+type BothRequest =
+  Readonly<Record<'first' | 'second' | 'bindings' | 'arena' | 'offset' | 'round', number>>;
+
 /** What a step needs of a ref to a kernel actor. */
 export interface KernelPeer extends CopyPeer {
   readonly ask: CopyPeer['ask'] & {
     load(request: LoadRequest): Promise<Answer<unknown>>;
     run(request: { readonly program: number; readonly bindings: number }): Promise<number>;
+    runBoth(request: BothRequest): Promise<number>;
   };
 }
 
@@ -75,8 +79,9 @@ export interface Advance {
   readonly redone: number;
 }
 
-/** What `run` of a kernel actor answers when it has run the program. */
-const RUN_DONE = 0;
+/** What `run` and `runBoth` of a kernel actor answer. */
+const NOT_LOADED = 1;
+const FIRST_ONLY = 2;
 
 /** Program numbers of a kernel actor. */
 const STAGE = 0;
@@ -104,6 +109,7 @@ export class Coordinator {
   readonly #store: Store;
   readonly #options: CoordinatorOptions;
   readonly #edges: readonly number[];
+  readonly #barrier: Int32Array;
   readonly #resident: ResidentState | undefined;
   /** Whether program STAGE has the update in it. Between two calls, actors run on cold caches. */
   readonly #isOneCall: boolean;
@@ -117,7 +123,8 @@ export class Coordinator {
     this.#options = options;
     const { batch, shards, labelsPerSample } = options.shape;
     this.#edges = shardEdges(batch, shards).map((edge) => edge * labelsPerSample);
-    const { resident } = store.blocks;
+    const { resident, barrier } = store.blocks;
+    this.#barrier = store.i32(barrier);
     this.#resident = resident && new ResidentState(store, resident);
     this.#isOneCall = options.shape.kernels === 1 && resident === undefined;
   }
@@ -208,13 +215,27 @@ export class Coordinator {
     if (!isCurrent()) return;
     if (step + 1 < to) this.#prefetch = prefetch(peers, step + 1);
     store.f32(store.blocks.hyper).set(hyperOf(optimizer, step + 1));
-    await runAll(peers, loaded, STAGE, parity);
-    if (!this.#isOneCall && isCurrent()) await runAll(peers, loaded, UPDATE, parity);
+    let isUpdated = this.#isOneCall;
+    if (loaded.kernels.length === 1) await run(peers, loaded, 0, STAGE, parity);
+    else isUpdated = await this.#runBoth(peers, loaded, parity);
+    if (!isUpdated && isCurrent())
+      await settleAll(loaded.kernels.map((_, at) => run(peers, loaded, at, UPDATE, parity)));
     if (!isCurrent()) return;
     store.keepLoss(step + 1, meanLoss(store.f32(store.blocks.losses), this.#edges));
     if (this.#resident !== undefined) return;
     for (let kernel = 0; kernel < loaded.kernels.length; kernel += 1) store.stamp(kernel, step + 1);
     store.commit(step + 1);
+  }
+
+  /** Stage and update by one message to each. False if the update is still to be asked for. */
+  async #runBoth(peers: Peers, loaded: Loaded, bindings: number): Promise<boolean> {
+    const { arena, offset } = this.#store.blocks.barrier;
+    const round = openBarrier(this.#barrier, loaded.kernels.length);
+    const request = { first: STAGE, second: UPDATE, bindings, arena, offset, round };
+    const answers =
+      await settleAll(loaded.kernels.map((_, at) => kernelOf(peers, at).ask.runBoth(request)));
+    if (answers.includes(NOT_LOADED)) throw unloaded(loaded, answers.indexOf(NOT_LOADED));
+    return !answers.includes(FIRST_ONLY);
   }
 
   async #predict(peers: Peers, step: number, isCurrent: () => boolean): Promise<void> {
@@ -303,12 +324,6 @@ function prefetch({ loader }: Peers, step: number): Prefetch {
   return { step, outcome };
 }
 
-function runAll(peers: Peers, loaded: Loaded, id: number, bindings: number): Promise<unknown> {
-  if (loaded.kernels.length === 1) return run(peers, loaded, 0, id, bindings);
-  return settleAll(loaded.kernels.map((_, kernel) => run(peers, loaded, kernel, id, bindings)));
-}
-
-/** Runs one program. A kernel actor that was restarted in between does not know it. */
 async function run(
   peers: Peers,
   loaded: Loaded,
@@ -316,9 +331,14 @@ async function run(
   program: number,
   bindings: number,
 ): Promise<void> {
-  if ((await kernelOf(peers, kernel).ask.run({ program, bindings })) === RUN_DONE) return;
+  const answer = await kernelOf(peers, kernel).ask.run({ program, bindings });
+  if (answer === NOT_LOADED) throw unloaded(loaded, kernel);
+}
+
+/** A kernel actor that was restarted in between does not know its programs. */
+function unloaded(loaded: Loaded, kernel: number): ContextLost {
   loaded.incarnations[kernel] = 0;
-  throw new ContextLost();
+  return new ContextLost();
 }
 
 /** Waits for all of them, then throws the first failure (COORDINATOR-1). */

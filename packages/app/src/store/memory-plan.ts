@@ -48,6 +48,8 @@ export interface KernelBlocks {
 /** Every block of a run. */
 export interface StoreBlocks {
   readonly commit: Block;
+  /** The word at which kernel actors wait for each other's gradients. */
+  readonly barrier: Block;
   readonly generations: Generations;
   /** Those that programs are bound to instead, in a resident run. */
   readonly resident?: Generations;
@@ -161,6 +163,7 @@ function placeBlocks(cursor: Cursor, needs: MemoryNeeds): StoreBlocks {
     (isResident ? 0 : backendBytes(kernel) + (isPlain ? scratchBytes(kernel.stage.program) : 0));
   return {
     commit: cursor.take(commitBytes(programs.length)),
+    barrier: cursor.takeWords(1),
     generations: [generation(cursor), generation(cursor)],
     ...(isResident ? { resident: [generation(device), generation(device)] } : {}),
     hyper: cursor.takeWords(HYPER_ELEMENTS),

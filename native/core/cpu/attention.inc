@@ -52,10 +52,12 @@ inline NextRows nextRows(const Head& head, const float* array, int64_t parts) {
   const int64_t size = head.shape.size, wide = head.wide(), rows = parts * head.shape.tokens;
   const float* sample = array + head.sample * rows * wide;
   if (head.shape.tokens * wide <= kSampleFloatsMax) {
-    return {sample + rows * (wide + head.head * size), rows, size, size};
+    const float* first = sample + rows * (wide + head.head * size);
+    return {first, first + rows * size, size, size};
   }
   const bool wraps = head.head + 1 == head.shape.heads;
-  return {sample + (wraps ? rows * wide : (head.head + 1) * size), rows, wide, size};
+  const float* first = sample + (wraps ? rows * wide : (head.head + 1) * size);
+  return {first, first + rows * wide, wide, size};
 }
 
 template <typename Task, typename Each>

@@ -35,13 +35,19 @@ struct Rows {
 // Rows of a later head, which are too short and too far apart for a processor to see them coming.
 // The products ask for them one by one: many at once would hold up their own loads.
 struct NextRows {
-  const float* first;
-  int64_t left, stride, size;
+  const float *first, *end;
+  int64_t stride, size;
 
   [[gnu::always_inline]] void ask(int rows) {
-    for (; rows > 0 && left > 0; rows--, left--, first += stride) {
-      for (int64_t at = 0; at < size; at += kRunFloats) prefetchFar(first + at, kRunFloats);
+    if (first >= end) return;
+#pragma GCC unroll 8
+    for (int r = 0; r < rows; r++) prefetchFar(first + r * stride, kRunFloats);
+    if (size > kRunFloats) [[unlikely]] {
+      for (int r = 0; r < rows; r++) {
+        prefetchFar(first + r * stride + kRunFloats, size - kRunFloats);
+      }
     }
+    first += rows * stride;
   }
 };
 

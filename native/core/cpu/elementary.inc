@@ -157,16 +157,21 @@ constexpr double kErfP[] = {0.00011469877790659666, 1.1280155181884766,    0.636
                             0.10444806516170502,    -0.022478993982076645, 0.003107184311375022,
                             -0.00020252792455721647};
 
+template <typename V>
+inline V erfOfSmall(V x, V square) {
+  return add(x, mul(x, polynomial(kErfQ, square)));
+}
+
 // x + x Q(x^2) where x is small, else 1 - e^-P(|x|) with the sign of x.
 template <typename V>
 inline V erfOf(V x) {
+  const V z = mul(x, x);
+  if (allBelow(z, kErfSmall * kErfSmall)) return erfOfSmall(x, z);
   const V size = magnitude(x);
-  const V small = add(x, mul(x, polynomial(kErfQ, mul(x, x))));
-  if (allBelow(size, kErfSmall)) return small;
   const V held = atMost(size, spreadAs(x, 4.0f));
   const V power = sub(spreadAs(x, 0.0f), polynomial(kErfP, held));
   const V t = sub(spreadAs(x, 1.0f), expBounded(power));
-  return pickGreater(spreadAs(x, kErfSmall), size, small, withSign(t, x));
+  return pickGreater(spreadAs(x, kErfSmall), size, erfOfSmall(x, z), withSign(t, x));
 }
 
 void tanhArray(const float* a, float* out, int64_t count) {

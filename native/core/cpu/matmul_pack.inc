@@ -4,11 +4,11 @@ constexpr int64_t kRowsAhead = 16;
 
 // packTransposed of whole vectors of rows and whole blocks of k.
 inline void packWholeTransposed(const float* from, int64_t stride, int64_t rows, int64_t depth,
-                                float* to, int64_t step) {
+                                float* to, int64_t step, int64_t readable) {
   for (int64_t i = 0; i < rows; i += kW, from += kW * stride) {
     for (int64_t k = 0; k < depth; k += kTransposeBlock) {
       // The rows below are packed next; each is a new stream.
-      for (int64_t r = kW; k % kLineFloats == 0 && r < 2 * kW; r++) {
+      for (int64_t r = kW; i + kW < readable && k % kLineFloats == 0 && r < 2 * kW; r++) {
         __builtin_prefetch(from + r * stride + k);
       }
       transposeVectors(from + k, stride, to + k * step + i, step);
@@ -26,7 +26,7 @@ inline void packTransposed(const float* from, int64_t stride, int64_t rows, int6
   int64_t k = 0;
   if (kW > kBlock && rows % kW == 0) {
     k = depth / kBlock * kBlock;
-    packWholeTransposed(from, stride, rows, k, to, step);
+    packWholeTransposed(from, stride, rows, k, to, step, readable);
   }
   for (; k + kBlock <= depth; k += kBlock) {
     for (int64_t i = (rows - 1) / kBlock * kBlock; i >= 0; i -= kBlock) {

@@ -118,6 +118,8 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
   tile.aRow = stepsDepth ? task.strideA : 1;
   tile.aDepth = stepsDepth ? 1 : (block.packsA ? block.tileRows : task.strideA);
   const bool packed = tile.bDepth == padded && (stepsDepth || tile.aDepth == kTileRows);
+  const bool adds = last && task.residual != nullptr;
+  const bool addsToSums = adds && tile.bias == nullptr && !tile.relu && columns == padded;
   for (int64_t i = 0, rows; i < block.rows; i += rows) {
     // The last two tiles share their rows: one of few rows has too few chains to fill the pipeline.
     const int64_t left = block.rows - i;
@@ -129,17 +131,19 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
       const auto& kernels = i < ahead.rows ? kTiles.lookingAhead : kTiles.packed;
       kernel = kernels[stepsDepth ? 1 : 0][padded / kW - 1];
       if (i < ahead.rows) tile.ahead.first = ahead.first + i * ahead.rowStep;
-      const bool fetches = runs != nullptr && (runs->hasOutput || !runs->empty());
-      if (fetches) kernel = kTiles.fetching[padded / kW - 1];
     }
+    const bool fetches =
+        packed && rows == kTileRows && runs != nullptr && (runs->hasOutput || !runs->empty());
+    if (fetches) kernel = kTiles.fetching[padded / kW - 1];
     tile.a = block.packsA ? task.packA + i * block.depth
                           : elementA(task, block.row + i, block.depthAt);
     tile.out = task.out + (block.row + i) * task.strideOut + block.column + j;
     tile.next = rows < left
                     ? tile.out + rows * task.strideOut
                     : task.out + block.row * task.strideOut + block.column + j + columns;
+    tile.residual = fetches && addsToSums ? task.residual + (tile.out - task.out) : nullptr;
     if (columns == padded) kernel(tile);
     else runPaddedTile(kernel, tile, rows, columns, padded);
-    if (last && task.residual != nullptr) addResidual(task, tile.out, rows, columns);
+    if (adds && tile.residual == nullptr) addResidual(task, tile.out, rows, columns);
   }
 }

@@ -204,6 +204,10 @@ void thin() {
     checkProduct({2048 + 1, 1, 9, transposeA, false, true, true});
     residualAndEnd({2 * 672 + 21, 3, 9, transposeA, false, true, true});
   }
+  // Tiles that fetch add it themselves, unless there is a bias, a relu or padding.
+  for (const int extra : {0, 1, 2}) {
+    residualAndEnd({1100, 69, 53, false, false, extra == 1, extra == 2});
+  }
   residualAndEnd({2, 35, 19, false, true, true, true});
   stopped({1, 64, 1 << 15, false, true, false, false});
   stopped({64, 1, 1 << 15, false, false, false, false});

@@ -19,6 +19,8 @@ struct Tile {
   const float* next;  // where the next tile's output is
   Lookahead ahead;    // from the tile's first row on, for a kernel that looks ahead
   Runs* runs;         // for a kernel that fetches
+  // For that too, where it has no bias and no relu: laid out as `out`, and added. Null: none.
+  const float* residual;
 };
 
 // Where a step of 1 is known at compile time.
@@ -175,6 +177,13 @@ void fetchingTile(const Tile& t) {
 #pragma GCC unroll 1
   for (int64_t left = t.depth % kRound; left > 0; left--) {
     sums.template extend<1>(a, t.aRow, 1, b, kVectors * kW);
+  }
+  if (t.residual != nullptr) {
+#pragma GCC unroll 64
+    for (int i = 0; i < kTileRows * kVectors; i++) {
+      const float* row = t.residual + i / kVectors * t.outStride;
+      sums.of[i] = add(sums.of[i], load(row + i % kVectors * kW));
+    }
   }
   sums.write(t.out, t.outStride);
   if (t.bias != nullptr || t.relu) finishTile<kVectors>(t, kTileRows);

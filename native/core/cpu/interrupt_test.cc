@@ -12,7 +12,7 @@ using namespace ganglion::testing;
 
 namespace {
 
-// Measured are 0.2 to 3.3 ms; tests share their machine, and those of AArch64 are emulated. Without
+// Measured are up to 2.7 ms; tests share their machine, and those of AArch64 are emulated. Without
 // polls the products of the scalar level alone would take seconds, emulated many minutes.
 #if defined(__aarch64__)
 constexpr std::chrono::milliseconds kLateMost{2000};

@@ -4,9 +4,9 @@
 // larger(x, y) and smaller(x, y), which are NaN where either is and of equal numbers y,
 // powerOfTwo(n) for integers -126 <= n <= 127, scaled(x, n) = x 2^n rounded once, for x near 1 and
 // integers -150 <= n <= 128, fold(x, each), which takes each(lower half, upper half) until one
-// number is left, transposeBlock, transposeVectors of kWidth rows, prefetchBefore, storeStreaming
-// of an aligned vector, which other threads see after endStreaming. Each level_*.cc includes this
-// file inside its own anonymous namespace (KERNELS-H2); it includes no standard library.
+// number is left, transposeBlock, transposeVectors of kWidth rows, prefetchBefore, keepApart,
+// storeStreaming of an aligned vector, which other threads see after endStreaming. Each level_*.cc
+// includes this file in its own anonymous namespace (KERNELS-H2); it includes no standard library.
 
 constexpr bool kPairs = false;
 

@@ -62,6 +62,8 @@ inline void store(float* to, __m512 x) { _mm512_storeu_ps(to, x); }
 
 #include "transpose16.inc"
 
+constexpr int kWidth = 16;
+
 #include "poll.inc"
 
 #include "subnormals.inc"

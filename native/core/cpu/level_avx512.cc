@@ -71,10 +71,16 @@ inline void endStreaming() { _mm_sfence(); }
 
 constexpr bool kFetchesPacked = true;
 
-// Asks for a line just before the next step of a sum: gcc gathers prefetches that depend on nothing
-// at the top of a loop, where they hold up its loads.
-inline void prefetchBefore(Vector& sum, const float* line) {
-  asm("prefetcht0 %1" : "+v"(sum) : "m"(*line));
+// Asks for a line just before x is used: gcc gathers prefetches that depend on nothing at the top
+// of a loop, where they hold up its loads.
+inline void prefetchBefore(Vector& x, const float* line) {
+  asm("prefetcht0 %1" : "+v"(x) : "m"(*line));
+}
+
+// fma(spread(*x), y, sum) in one instruction.
+inline Vector fmaSpread(const float* x, Vector y, Vector sum) {
+  asm("vfmadd231ps %2%{1to16%}, %1, %0" : "+v"(sum) : "v"(y), "m"(*x));
+  return sum;
 }
 
 #include "fma.inc"

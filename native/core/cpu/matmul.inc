@@ -41,10 +41,10 @@ inline bool evictsItself(int64_t depth, int64_t stride) {
   return depth > 8 * sets;
 }
 
-// Whole tiles of rows that are read in place at a time.
+// Whole tiles of rows that are read in place at a time. One alone does not repay a band.
 inline int64_t fewRows(int64_t depth) {
   const int64_t tiles = kFewRowsFloats / (kTileRows * (depth > 0 ? depth : 1));
-  return kTileRows * (tiles > 0 ? tiles : 1);
+  return kTileRows * (tiles > 2 ? tiles : 2);
 }
 
 // Panels of columns, the last as wide as it needs. A panel that tiles can read in place is left
@@ -226,8 +226,9 @@ inline Runs runsOf(const MatmulTask& task, const Block& band) {
   const int64_t spare = isWhole(task, band) ? fetchedPerRow(task) / 4 : 0;
   runs.addPart(task.upcoming, (task.m - band.row) * spare, band.rows * spare);
   // Shallow tiles do not get through their runs.
+  const int64_t arrays = (task.residual != nullptr ? 2 : 1) + task.finished.arrayCount;
   runs.hasOutput = isWhole(task, band) && band.row > 0 &&
-                   fetchedPerRow(task) >= task.k + 2 * task.n;
+                   fetchedPerRow(task) >= task.k + arrays * task.n;
   const int64_t nextRows = lesser(band.rows, task.m - next);
   const int64_t wide = task.strideOut;
   if (isWhole(task, band)) runs.add(task.out + next * wide, nextRows * wide);
@@ -248,9 +249,14 @@ inline bool runBand(const MatmulTask& task, const Block& band, bool looksAhead, 
   const int others = isWhole(task, band) ? runs.left() - task.finished.arrayCount : -1;
   for (int64_t j = 0; j < band.columns; j += band.panelColumns) {
     if (polling.stopsAfter(band.rows * band.panelColumns * band.depth)) return false;
+    const int64_t columns = lesser(kTileColumns, band.columns - j);
+    if ((runs.hasOutput || !runs.empty()) && band.rows % kTileRows == 0 && columns % kW == 0) {
+      runFetchingPanel(task, band, j, columns, &runs);
+      continue;
+    }
     const int64_t next = j + kTileColumns < band.columns ? j + kTileColumns : 0;
     const Lookahead ahead = packedLookahead(task.packB + next * band.depth, band.depth);
-    runPanel(task, band, j, looksAhead ? ahead : Lookahead{}, &runs);
+    runPanel(task, band, j, looksAhead ? ahead : Lookahead{});
   }
   const bool last = band.depthAt + band.depth == task.k && band.column + band.columns == task.n;
   if (last) finish(task, band.row, band.rows, runs.left() <= others);

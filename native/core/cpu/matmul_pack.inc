@@ -66,6 +66,19 @@ inline void packRows(const float* from, int64_t stride, int64_t count, int64_t d
   }
 }
 
+// A line of each of kRows rows into two panels that are `apart`, and asks for what follows in both.
+template <int64_t kRows>
+inline void packHalfLines(const float* from, int64_t stride, float* to, int64_t apart) {
+  constexpr int64_t kHalf = kLineFloats / 2;
+  for (int64_t half = 0; half < 2; half++, from += kHalf, to += apart) {
+    prefetchRow(to + kRows * kHalf, kRows * kHalf);
+    for (int64_t k = 0; k < kRows; k++) {
+      if (k % 2 == half) __builtin_prefetch(from + (kRows + k) * stride);
+      __builtin_memcpy(to + k * kHalf, from + k * stride, sizeof(float) * kHalf);
+    }
+  }
+}
+
 // packRows of all whole panels of kStep among `count` columns; returns their columns. A few rows go
 // to every panel before the next are read: down one panel, each row would be another page.
 template <int64_t kStep>
@@ -74,7 +87,12 @@ int64_t packPanels(const float* from, int64_t stride, int64_t count, int64_t dep
   const int64_t whole = count / kStep * kStep;
   for (int64_t first = 0; first < depth; first += kRows) {
     const int64_t end = lesser(first + kRows, depth);
-    for (int64_t j = 0; j < whole; j += kStep) {
+    int64_t j = 0;
+    for (; 2 * kStep == kLineFloats && end == first + kRows && j + kStep < whole; j += 2 * kStep) {
+      float* target = to + j * depth + first * kStep;
+      packHalfLines<kRows>(from + first * stride + j, stride, target, kStep * depth);
+    }
+    for (; j < whole; j += kStep) {
       for (int64_t k = first; k < end; k++) {
         const float* source = from + k * stride + j;
         float* target = to + j * depth + k * kStep;

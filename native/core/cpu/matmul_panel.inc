@@ -93,8 +93,7 @@ inline void finish(const MatmulTask& task, int64_t row, int64_t rows, bool fetch
   finished.call(finished.context, task.out + row * task.strideOut, rows, fetched);
 }
 
-void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Lookahead& ahead = {},
-              Runs* runs = nullptr) {
+void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Lookahead& ahead = {}) {
   const int64_t columns = lesser(block.panelColumns, block.columns - j);
   const int64_t padded = wholeVectors(columns);
   const bool inPlace = !block.packsB && columns == padded;
@@ -102,7 +101,6 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
   Tile tile{};
   tile.depth = block.depth;
   tile.ahead = ahead;
-  tile.runs = runs;
   tile.b = inPlace ? elementB(task, block.depthAt, block.column + j)
                    : task.packB + j * block.depth;
   tile.bDepth = inPlace ? task.strideB : padded;
@@ -118,8 +116,6 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
   tile.aRow = stepsDepth ? task.strideA : 1;
   tile.aDepth = stepsDepth ? 1 : (block.packsA ? block.tileRows : task.strideA);
   const bool packed = tile.bDepth == padded && (stepsDepth || tile.aDepth == kTileRows);
-  const bool adds = last && task.residual != nullptr;
-  const bool addsToSums = adds && tile.bias == nullptr && !tile.relu && columns == padded;
   for (int64_t i = 0, rows; i < block.rows; i += rows) {
     // The last two tiles share their rows: one of few rows has too few chains to fill the pipeline.
     const int64_t left = block.rows - i;
@@ -132,18 +128,45 @@ void runPanel(const MatmulTask& task, const Block& block, int64_t j, const Looka
       kernel = kernels[stepsDepth ? 1 : 0][padded / kW - 1];
       if (i < ahead.rows) tile.ahead.first = ahead.first + i * ahead.rowStep;
     }
-    const bool fetches =
-        packed && rows == kTileRows && runs != nullptr && (runs->hasOutput || !runs->empty());
-    if (fetches) kernel = kTiles.fetching[padded / kW - 1];
     tile.a = block.packsA ? task.packA + i * block.depth
                           : elementA(task, block.row + i, block.depthAt);
     tile.out = task.out + (block.row + i) * task.strideOut + block.column + j;
     tile.next = rows < left
                     ? tile.out + rows * task.strideOut
                     : task.out + block.row * task.strideOut + block.column + j + columns;
-    tile.residual = fetches && addsToSums ? task.residual + (tile.out - task.out) : nullptr;
     if (columns == padded) kernel(tile);
     else runPaddedTile(kernel, tile, rows, columns, padded);
-    if (adds && tile.residual == nullptr) addResidual(task, tile.out, rows, columns);
+    if (last && task.residual != nullptr) addResidual(task, tile.out, rows, columns);
+  }
+}
+
+// runPanel of whole tiles and vectors, a read in place and b packed, that asks for runs. A tile
+// leaves little else in the first cache, so little is read between two of them.
+inline void runFetchingPanel(const MatmulTask& task, const Block& block, int64_t j, int64_t columns,
+                             Runs* runs) {
+  const bool last = block.depthAt + block.depth == task.k;
+  const int64_t first = block.row * task.strideOut + block.column + j;
+  Tile tile;
+  tile.depth = block.depth;
+  tile.a = task.a + block.row * task.strideA + block.depthAt;
+  tile.aRow = task.strideA;
+  tile.b = task.packB + j * block.depth;
+  tile.out = task.out + first;
+  tile.outStride = task.strideOut;
+  tile.bias = last && task.bias != nullptr ? task.bias + block.column + j : nullptr;
+  tile.resume = block.depthAt > 0 || task.resumes;
+  tile.relu = last && task.relu;
+  tile.runs = runs;
+  const bool adds = last && task.residual != nullptr;
+  tile.residual = adds && tile.bias == nullptr && !tile.relu ? task.residual + first : nullptr;
+  const TileKernel kernel = kTiles.fetching[columns / kW - 1];
+  const float* nextPanel = tile.out + columns;
+  for (int64_t left = block.rows; left > 0; left -= kTileRows) {
+    tile.next = left > kTileRows ? tile.out + kTileRows * tile.outStride : nextPanel;
+    kernel(tile);
+    if (tile.residual != nullptr) tile.residual += kTileRows * tile.outStride;
+    else if (adds) addResidual(task, tile.out, kTileRows, columns);
+    tile.a += kTileRows * tile.aRow;
+    tile.out += kTileRows * tile.outStride;
   }
 }

@@ -53,12 +53,18 @@ template <int kVectors>
 // Of k, from asking for a row of b to reading it.
 constexpr int64_t kStepsAhead = 4;
 
+// For levels that have no instruction for it.
+inline Vector fmaSpread(const float* x, auto y, Vector sum) { return fma(spread(*x), y, sum); }
+
+// Every so many rows a tile takes fmaSpread, which trades an instruction for loads.
+constexpr int kSpreadRows = 4;
+
 // The sums of a tile. All loops over them are flat and unrolled whole: compilers give an array
 // registers only where they see every index early enough, else it passes through memory.
 template <int kRows, int kVectors>
 struct TileSums {
   static constexpr int kCount = kRows * kVectors;
-  static constexpr int kSumsPerLine = kRows * kLineFloats / kW;
+  static constexpr int kRowsPerLine = kRows >= 2 * kVectors ? 2 : 1;
   Vector of[kCount];
 
   [[gnu::always_inline]] void read(const float* from, int64_t stride) {
@@ -78,18 +84,31 @@ struct TileSums {
   }
 
   // Takes every chain kSteps further, and moves a and b on. kFetches: b streams from the second
-  // cache, and each line of a later row is asked for between the multiply-adds.
-  template <int kSteps, bool kFetches = false>
+  // cache, and each line of a later row is asked for between the multiply-adds. kHasRun: so is a
+  // line of `run` with every second step.
+  template <int kSteps, bool kFetches = false, bool kHasRun = false>
   [[gnu::always_inline]] void extend(const float*& a, int64_t aRow, int64_t aDepth, const float*& b,
-                                     int64_t bDepth) {
+                                     int64_t bDepth, const float* run = nullptr) {
+    // With an index in its address fmaSpread counts as two instructions.
+    const float* lower = a + kSpreadRows * aRow;
+    if (kW == kLineFloats && !__builtin_constant_p(aRow)) asm("" : "+r"(lower));
 #pragma GCC unroll 8
-    for (int k = 0; k < kSteps; k++, a += aDepth, b += bDepth) {
+    for (int k = 0; k < kSteps; k++, a += aDepth, lower += aDepth, b += bDepth) {
+      if (kHasRun && k % 2 == 0) prefetchFar(run + k / 2 * kLineFloats);
+      Vector x = {};
 #pragma GCC unroll 64
       for (int i = 0; i < kCount; i++) {
-        if (kFetches && i % kSumsPerLine == kSumsPerLine / 2) {
-          prefetchBefore(of[i], b + kStepsAhead * bDepth + i / kSumsPerLine * kLineFloats);
+        const int row = i / kVectors, v = i % kVectors;
+        const float* at = row < kSpreadRows ? a + row * aRow : lower + (row - kSpreadRows) * aRow;
+        if (v == 0) x = spread(*at);
+        const int64_t column = row / kRowsPerLine * kLineFloats;
+        if (kFetches && v == 0 && (row + 1) % kRowsPerLine == 0 && column < kVectors * kW) {
+          prefetchBefore(x, b + kStepsAhead * bDepth + column);
         }
-        of[i] = fma(spread(a[i / kVectors * aRow]), load(b + i % kVectors * kW), of[i]);
+        const Vector y = load(b + v * kW);
+        const bool spreads = kRows == kTileRows && row % kSpreadRows == 0;
+        of[i] = spreads ? fmaSpread(at, y, of[i]) : fma(x, y, of[i]);
+        if (kFetches && row == kRows - 1) keepApart(x, y, of[i]);
       }
     }
   }
@@ -97,6 +116,7 @@ struct TileSums {
 
 // Steps of k between two branches.
 constexpr int kRound = 4;
+static_assert(kRunFloats == kRound / 2 * kLineFloats);
 
 // A core that is shared with another thread has no room for instructions beside the loads and
 // multiply-adds: hence whole rounds, and kernels that know their strides.
@@ -163,15 +183,11 @@ void fetchingTile(const Tile& t) {
     const int64_t some = lesser(kRoundsPerTake, rounds);
     const float* ahead = t.runs->take(some * kRunFloats, b);
 #pragma GCC unroll 1
-    for (int64_t left = some; left != 0; left--) {
+    for (const float* end = a + some * kRound; a != end; ahead += kRunFloats) {
       if (unfetched > 0) [[unlikely]] {
         prefetchRow(t.next + --unfetched * t.outStride, kVectors * kW);
       }
-#pragma GCC unroll 2
-      for (int half = 0; half < 2; half++, ahead += kRunFloats / 2) {
-        prefetchFar(ahead, kRunFloats / 2);
-        sums.template extend<kRound / 2, kFetchesPacked>(a, t.aRow, 1, b, kVectors * kW);
-      }
+      sums.template extend<kRound, kFetchesPacked, true>(a, t.aRow, 1, b, kVectors * kW, ahead);
     }
   }
 #pragma GCC unroll 1

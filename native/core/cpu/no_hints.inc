@@ -5,3 +5,4 @@ constexpr bool kFetchesPacked = false;
 inline void storeStreaming(float* to, Vector x) { store(to, x); }
 inline void endStreaming() {}
 inline void prefetchBefore(Vector&, const float*) {}
+inline void keepApart(Vector, Vector, Vector) {}

@@ -1,10 +1,10 @@
 // When kernels ask whether they are to return at once (KERNELS-H1).
 
-constexpr int64_t kPollWork = 1 << 20;
+constexpr int64_t kPollWork = kWidth << 17;
 // What a vector counts as that may have to come from memory.
 constexpr int64_t kFetchWork = 32;
 
-// Counts multiply-adds, and asks after about a million of them.
+// Counts multiply-adds, and asks after those of 130,000 vectors.
 struct Polling {
   const Poll& poll;
   int64_t left = kPollWork;

@@ -41,13 +41,19 @@ inline ShardSum sumFor(const ShardMatmulTask& given) {
   const int64_t depth = given.edges[given.shards] - given.edges[0];
   const int64_t narrow = depth <= kSumDepthMax ? kSumRowsMax : kSumRows;
   const bool swapped = given.m > narrow && given.n <= narrow && depth >= kSwapDepthMin;
-  const ShardMatmulTask task = swapped ? swapFactors(given) : given;
-  const int64_t rows = task.m <= narrow ? narrow : kSumRows;
+  ShardMatmulTask task = swapped ? swapFactors(given) : given;
+  const int64_t rows = task.m <= narrow ? partsOf(task.m, kTileRows) * kTileRows : kSumRows;
   const int64_t room = kBlockColumns * kBlockDepth / (depth > 0 ? depth : 1);
   const bool packsA = task.n >= kPackColumnsMin && depth <= kSumDepthMax;
   const bool packsOnce = task.m > rows && room >= kTileColumns;
   const int64_t fitting = lesser(kBlockColumns, room / kTileColumns * kTileColumns);
   const int64_t columns = packsOnce ? fitting : kBlockColumns;
+  if (!packsOnce) {
+    // The large block then lies where other products have theirs, in lines that the cache has.
+    static_assert(kPackBFloats >= kSumScratchFloats && kPackAFloats >= kTileColumns * kBlockDepth);
+    task.packA = given.packB;
+    task.packB = given.packA;
+  }
   return {task, swapped, packsA, packsOnce, rows, columns, {given.poll}};
 }
 
@@ -126,7 +132,7 @@ inline void chainPanel(ShardSum& sum, const Block& block, int64_t j, int64_t col
       tile.out = target + i * tile.outStride;
       // The next panel of the output, each shard some of its rows.
       for (int64_t r = shard; out != nullptr && r < rows; r += sum.task.shards) {
-        prefetchRow(out + (i + r) * strideOut + kTileColumns, kTileColumns);
+        prefetchFar(out + (i + r) * strideOut + kTileColumns, kTileColumns);
       }
       if (tilePacks && i == 0) {
         const float* b = elementB(product, at.depthAt, at.column + j);

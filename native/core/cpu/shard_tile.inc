@@ -7,14 +7,21 @@ constexpr int64_t kSumRowsMax = 3 * kSumRows;
 // An entry of the stack of SHARDS-1: rows of a panel.
 constexpr int64_t kEntryFloats = kSumRowsMax * kTileColumns;
 
-// The rows of the panel that is packed next. Tiles ask for one after every kStepsPerFetch of k,
-// which is about as fast as memory gives them to one core.
+// The rows of the panel that is packed next. Tiles ask for half of one with each round of k, which
+// is about as fast as memory gives them to one core.
 struct RowsAhead {
   const float *next = nullptr, *end = nullptr;
-  int64_t stride = 0;
+  int64_t stride = 0, column = 0;
+
+  [[gnu::always_inline]] void fetchHalf() {
+    if (next == end) return;
+    prefetchFar(next + column, kTileColumns / 2);
+    column = kTileColumns / 2 - column;
+    if (column == 0) next += stride;
+  }
 };
 
-constexpr int64_t kStepsPerFetch = 8;
+constexpr int64_t kStepsPerFetch = 2 * kRound;
 // Narrower levels have no registers to spare for an update.
 constexpr bool kTrails = kW == kLineFloats;
 
@@ -53,23 +60,18 @@ void shardTile(const ShardTile& t, RowsAhead* ahead) {
   sums.read(t.resume ? t.entry : kZeros, t.resume ? kTileColumns : 0);
   const float* a = t.a;
   const float* b = t.b;
-  const float* next = ahead->next;
-  const int64_t rounds = kRows == kTileRows ? t.depth / kStepsPerFetch : 0;
+  RowsAhead rows = *ahead;
+  const int64_t rounds = kRows == kTileRows ? t.depth / kRound : 0;
 #pragma GCC unroll 1
-  for (int64_t left = rounds; left != 0; left--) {
-    if (next != ahead->end) {
-      prefetchFar(next, kTileColumns);
-      next += ahead->stride;
-    }
-#pragma GCC unroll 2
-    for (int half = 0; half < 2; half++) {
-      if (kUpdates && t.update->isDue()) t.update->advance();
-      sums.template extend<kStepsPerFetch / 2, kFetchesPacked>(a, 1, aDepth, b, kColumns);
-    }
+  for (const float* end = b + rounds * kRound * kColumns; b != end;) {
+    rows.fetchHalf();
+    if (kUpdates && t.update->isDue()) t.update->advance();
+    if (kPacked && kFetchesPacked) prefetchRow(a + kRowsAhead * kRows, kRound * kRows);
+    sums.template extend<kRound, kFetchesPacked>(a, 1, aDepth, b, kColumns);
   }
-  ahead->next = next;
+  *ahead = rows;
 #pragma GCC unroll 1
-  for (int64_t left = t.depth - rounds * kStepsPerFetch; left > 0; left--) {
+  for (int64_t left = t.depth - rounds * kRound; left > 0; left--) {
     sums.template extend<1>(a, 1, aDepth, b, kColumns);
   }
   endTile(t, sums);

@@ -12,7 +12,8 @@
 namespace ganglion::thread {
 namespace {
 
-constexpr std::chrono::milliseconds kAskInterval{1};
+// Half of what KERNELS-H1 allows: to ask is a call of JavaScript, on cold caches.
+constexpr std::chrono::microseconds kAskInterval{2500};
 // The others of a team begin about when this one does: their CPUs only look spare until then.
 constexpr std::chrono::milliseconds kBorrowAfter{3};
 // About 50 microseconds: a little more than waking a thread takes.
@@ -131,9 +132,10 @@ void Lanes::awaitPieces() {
   const auto ended = [this] { return left_.load(std::memory_order_seq_cst) == 0; };
   for (int i = 0; spins_ && i < kSpins && !ended(); i++) pause();
   if (ended()) return;
+  stopped(0);
   std::unique_lock lock(waitLock_);
   awaited_.store(true, std::memory_order_seq_cst);
-  while (!ended_.wait_for(lock, kAskInterval, ended)) stopped(0);
+  while (!ended_.wait_for(lock, kAskInterval / 2, ended)) stopped(0);
   awaited_.store(false, std::memory_order_relaxed);
 }
 

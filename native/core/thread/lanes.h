@@ -7,7 +7,7 @@
 // LANES-3: helpers sleep, but between `begin` and `end` they spin for a moment first; with
 //   `spins` false they never do.
 // LANES-4: once the interrupt was raised, pieces that have not begun are passed over. It is asked
-//   on the calling thread, at most once a millisecond, also while that waits for the helpers.
+//   on the calling thread, at most once in 2.5 ms, also while that waits for the helpers.
 // LANES-5: in a team, the lanes' CPUs are spare outside `begin` and `end`. In between, `borrow`
 //   adds lanes on spare CPUs, at most as many again; their helpers sleep at all other times.
 #pragma once

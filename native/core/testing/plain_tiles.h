@@ -72,6 +72,8 @@ void transposeVectors(const float* from, int64_t stride, float* to, int64_t toSt
   }
 }
 
+constexpr int kWidth = 1;
+
 #include "cpu/poll.inc"
 
 #include "cpu/subnormals.inc"

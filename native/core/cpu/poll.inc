@@ -1,10 +1,10 @@
 // When kernels ask whether they are to return at once (KERNELS-H1).
 
-constexpr int64_t kPollWork = kWidth << 17;
+constexpr int64_t kPollWork = (kWidth < 8 ? kWidth : 8) << 17;
 // What a vector counts as that may have to come from memory.
 constexpr int64_t kFetchWork = 32;
 
-// Counts multiply-adds, and asks after those of 130,000 vectors.
+// Counts multiply-adds, and asks after about a million of them; narrow levels sooner.
 struct Polling {
   const Poll& poll;
   int64_t left = kPollWork;

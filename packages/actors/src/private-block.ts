@@ -1,5 +1,6 @@
 /** The layout of a thread's own words. They are in the region so that its routines reach them. */
 import { struct } from '@ganglion/runtime/layout';
+import { INLINE_BYTES } from './limits.js';
 
 /** How far back a jump pointer points: about the loads that a core has under way at once. 2^n. */
 export const JUMP = 8;
@@ -11,7 +12,7 @@ export const FRONT_ENTRIES = 1_024;
 export const TOP_ENTRIES = 128;
 
 /** What a thread shares with its routines and with no other thread, not even its successor. */
-export const PrivateBlock = struct(4_864, {
+export const PrivateBlock = struct(5_120, {
   /** The list of its end of the slot pool. */
   freeSlots: 'u32',
   /** Of a run of turns: how many may follow, messages handled, and the limit for those. */
@@ -57,5 +58,7 @@ export const PrivateBlock = struct(4_864, {
   arrived: 'u32',
   top: ['u32', TOP_ENTRIES],
   front: ['u32', FRONT_ENTRIES],
+  /** Fields of tells on their way from a stand-in into a pack. */
+  repeats: ['u32', INLINE_BYTES / 4],
   reserved: ['u8', 64],
 });

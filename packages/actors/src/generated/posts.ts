@@ -20,13 +20,16 @@ import {
 } from './places.js';
 import { readyText } from './ready.js';
 import type { ReadyRoutines } from './ready.js';
+import { repeatsText } from './repeats.js';
+import type { RepeatRoutines } from './repeats.js';
 import { headCell, pushOf, ringText } from './ring.js';
 import type { RingRoutines } from './ring.js';
 import { slotsText } from './slots.js';
 import type { SlotRoutines } from './slots.js';
 
 /** Posts go to the actor `low`, `high`, and return a `Posted`. Five arguments go in registers. */
-export interface Posts extends ReadyRoutines, RingRoutines, BlockRoutines, SlotRoutines {
+export interface Posts
+  extends ReadyRoutines, RepeatRoutines, RingRoutines, BlockRoutines, SlotRoutines {
   /** Tells a message whose payload, if it has one, is in the thread's first free slot already. */
   tell(low: number, high: number, form: number): number;
   /** Tells a message whose payload is these two words. */
@@ -82,6 +85,7 @@ function textOf(mail: Mailboxes): string {
     function refill(block) { ${refill(mail)} return 0; }
     function appendStack(block, newest) { ${appendStack(mail)} return 0; }
     ${readyText(mail)}
+    ${repeatsText(mail)}
     ${ringText(mail)}
     ${slotsText(mail)}`;
 }

@@ -76,8 +76,8 @@ export class Bursts {
       words[at + ASK_THREAD] = 0;
       words[at + POSITION] = most === 1 ? mail.jumps.next(low, slot) : 0;
       words[at + REPLY_SLOT] = 0;
-      for (let position = 0; position <= last; position++)
-        frame.copyPayload(words, at + INLINE_WORD + position * stride, ++written);
+      frame.copyPayload(words, at + INLINE_WORD, written + 1, last + 1, stride);
+      written += last + 1;
       words[at + TO_HIGH] = high;
       words[at + TO_LOW] = low;
       oldest ||= slot;

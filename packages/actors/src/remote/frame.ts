@@ -164,17 +164,23 @@ export function writePlainTell(view: DataView, at: number, tell: PlainTell): voi
   view.setInt32(at + 24, 0, true);
   view.setInt32(at + 28, tell.bytes, true);
   view.setInt32(at + 32, 0, true);
-  copyFields(tell, tell.word, view, at + HEAD_BYTES);
+  for (let n = 0; n < tell.bytes >> 2; n++)
+    view.setInt32(at + HEAD_BYTES + 4 * n, tell.words[tell.word + n], true);
 }
 
-/** The same behind a tell with the same head, of the fields at `word`. */
-export function writeRepeat(view: DataView, at: number, tell: PlainTell, word: number): void {
-  view.setInt32(at, FrameKind.repeat, true);
-  copyFields(tell, word, view, at + REPEAT_HEAD_BYTES);
-}
-
-function copyFields({ words, bytes }: PlainTell, word: number, view: DataView, at: number): void {
-  for (let n = 0; n < bytes >> 2; n++) view.setInt32(at + 4 * n, words[word + n], true);
+/** The same of tells behind one with their head. Their fields follow each other. */
+export function writeRepeats(view: DataView, from: number, tell: PlainTell, count: number): void {
+  const { words, word, bytes } = tell;
+  const { repeat } = FrameKind;
+  const size = bytes >> 2;
+  const step = REPEAT_HEAD_BYTES + bytes;
+  const end = from + count * step;
+  for (let at = from; at < end; at += step) view.setInt32(at, repeat, true);
+  for (let field = 0; field < size; field++) {
+    let at = from + REPEAT_HEAD_BYTES + 4 * field;
+    for (let source = word + field; at < end; at += step, source += size)
+      view.setInt32(at, words[source], true);
+  }
 }
 
 function copy(source: Uint8Array, view: DataView, at: number): void {
@@ -193,6 +199,8 @@ export function encodeFrame(kind: number, given: Partial<Frame>): Uint8Array {
 /** Messages for one actor that follow each other. */
 export interface FrameRun {
   readonly reader: FrameReader;
+  /** What the reader reads. */
+  readonly bytes: Uint8Array;
   readonly frames: number;
 }
 
@@ -251,11 +259,18 @@ export class FrameReader implements Frame {
     return this.attachment?.length ?? this.#rest - this.#payload;
   }
 
-  /** Copies a payload of whole words that is no attachment, or that of a repeat so far ahead. */
-  copyPayload(words: Int32Array, word: number, ahead = 0): void {
-    const offset = ahead * this.#repeatBytes();
-    for (let at = this.#payload, to = word; at < this.#rest; at += 4)
-      words[to++] = this.#view.getInt32(at + offset, true);
+  /**
+   * Copies a payload of whole words that is no attachment; or those of `count` repeats from so far
+   * ahead, `stride` words apart.
+   */
+  copyPayload(words: Int32Array, word: number, ahead = 0, count = 1, stride = 0): void {
+    const view = this.#view;
+    const step = this.#repeatBytes();
+    for (let first = this.#payload, field = word; first < this.#rest; first += 4, field++) {
+      let at = first + ahead * step;
+      for (let n = 0, to = field; n < count; n++, at += step, to += stride)
+        words[to] = view.getInt32(at, true);
+    }
   }
 
   get rest(): Uint8Array {
@@ -295,11 +310,12 @@ export class FrameReader implements Frame {
     const isBare = this.#rest === this.#end && this.attachment === undefined;
     if (this.kind !== FrameKind.tell || !isBare) return 0;
     const stride = this.#repeatBytes();
+    const most = Math.min(max, Math.floor(this.bytesLeft / stride));
+    const view = this.#view;
+    const { repeat } = FrameKind;
     let count = 0;
-    for (let at = this.#end; count < max && at + stride <= this.#length; at += stride) {
-      if (this.#view.getInt32(at, true) !== FrameKind.repeat) break;
+    for (let at = this.#end; count < most && view.getInt32(at, true) === repeat; at += stride)
       count += 1;
-    }
     return count;
   }
 
@@ -321,8 +337,12 @@ export class FrameReader implements Frame {
    * Takes this frame and those after it that are messages for the same actor, with bytes of their
    * own. The reader is at the last of them then, the one that is returned at the first.
    * @param hold gives what the first has as its attachment from now on
+   * @param allocate gives those bytes
    */
-  takeRun(hold: (attachment: Uint8Array) => Uint8Array): FrameRun {
+  takeRun(
+    hold: (attachment: Uint8Array) => Uint8Array,
+    allocate: (length: number) => Uint8Array,
+  ): FrameRun {
     const { kind, low, high, number, detail, fromLow, fromHigh, rest, count } = this;
     // The first may be a repeat, so it is written anew.
     const payload = this.#bytes(this.#payload, this.#rest);
@@ -330,12 +350,12 @@ export class FrameReader implements Frame {
     const from = this.#end;
     do this.skipRepeats(this.countRepeats(this.#length));
     while (this.#isMessageNext(low, high) && this.next());
-    const bytes = new Uint8Array(frameBytes(first) + this.#end - from);
+    const bytes = allocate(frameBytes(first) + this.#end - from);
     bytes.set(this.#bytes(from, this.#end), frameBytes(first));
     const reader = new FrameReader(bytes, this.attachment && hold(this.attachment));
     writeFrame(reader.#view, 0, kind, first);
     reader.next();
-    return { reader, frames: 1 + this.#count - count };
+    return { reader, bytes, frames: 1 + this.#count - count };
   }
 
   /** True if the next frame is a message for an actor. */

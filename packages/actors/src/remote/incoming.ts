@@ -31,9 +31,10 @@ import { Bursts } from './bursts.js';
 import type { Cargo } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
-import type { Frame, FrameReader } from './frame.js';
+import type { Frame, FrameReader, FrameRun } from './frame.js';
 import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
+import { RunBuffers } from './run-buffers.js';
 import type { Shapes } from './shapes.js';
 import { ifRoom } from './stand-ins.js';
 
@@ -51,7 +52,7 @@ interface Queue {
   readonly peer: Peer;
   readonly own: IdWords;
   /** Each at the first frame that waits. */
-  readonly runs: { readonly reader: FrameReader; readonly arrivedMs: number }[];
+  readonly runs: (Omit<FrameRun, 'frames'> & { readonly arrivedMs: number })[];
   frames: number;
   bytes: number;
   /** Multiples of PAUSE that the node was told of. */
@@ -74,6 +75,7 @@ export class IncomingMail {
   readonly #attachments: Attachments;
   readonly #cargo: Cargo;
   readonly #bursts: Bursts;
+  readonly #buffers = new RunBuffers();
   readonly #queues = new Map<string, Queue>();
   readonly #questions = new Map<number, Question>();
   #ticket = 0;
@@ -119,8 +121,9 @@ export class IncomingMail {
       queue = { peer, own, runs: [], frames: 0, bytes: 0, pauses: 0 };
       this.#queues.set(queueKey(peer, own), queue);
     }
-    const { reader, frames } = frame.takeRun((attachment) => this.#attachments.hold(attachment));
-    queue.runs.push({ reader, arrivedMs: this.#thread.clock.monotonicMs() });
+    const { reader, bytes, frames } = frame.takeRun(
+      (attachment) => this.#attachments.hold(attachment), (length) => this.#buffers.take(length));
+    queue.runs.push({ reader, bytes, arrivedMs: this.#thread.clock.monotonicMs() });
     queue.frames += frames;
     queue.bytes += reader.bytes;
     const pauses = multiplesOf(queue, PAUSE);
@@ -157,6 +160,7 @@ export class IncomingMail {
         queue.frames -= 1 + run.count - count;
       } while (run.next());
       runs.shift();
+      this.#buffers.give(first.bytes);
       queue.bytes -= run.bytes;
       this.#attachments.release(run.attachment);
     }

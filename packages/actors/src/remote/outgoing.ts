@@ -174,7 +174,8 @@ export class OutgoingMail {
     const detail = thread.words[word - INLINE_WORD + MESSAGE] & MESSAGE_MASK;
     const tell = { low: actor.low, high: actor.high, detail, words: thread.words, word, bytes };
     standIn.peer.sendPlainTell(tell);
-    this.#left -= sendRepeats(thread.mail, standIn, tell, this.#left - 1);
+    const block = thread.blockOf(standIn.index);
+    this.#left -= sendRepeats(thread.mail, block, standIn.peer, tell, this.#left - 1);
     thread.finish(first);
   }
 

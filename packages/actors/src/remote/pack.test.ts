@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { encodeFrame, FrameKind, FrameReader } from './frame.js';
-import type { Frame } from './frame.js';
+import type { Frame, FrameRun } from './frame.js';
 import { Pack, unpack } from './pack.js';
 import type { PackTarget, Parcel } from './pack.js';
 
@@ -18,6 +18,9 @@ class Target implements PackTarget {
     this.packs.push(pack);
   }
 }
+
+const runOf = (reader: FrameReader): FrameRun =>
+  reader.takeRun((attachment) => attachment, (length) => new Uint8Array(length).fill(9));
 
 test('PACK-1: frames of every size keep their order for each node', async () => {
   const pack = new Pack();
@@ -64,13 +67,13 @@ test('a run has the messages that follow each other for one actor, and leaves th
   pack.close();
   const reader = new FrameReader(Uint8Array.from(bytes));
   reader.next();
-  const run = reader.takeRun((attachment) => attachment);
+  const run = runOf(reader);
   expect([run.frames, run.reader.number, ...run.reader.payload]).toEqual([3, 0, 0]);
   expect([run.reader.next(), run.reader.number, ...run.reader.payload]).toEqual([true, 1, 1]);
   expect([run.reader.next(), run.reader.next()]).toEqual([true, false]);
   expect([reader.next(), reader.kind, reader.number]).toEqual([true, FrameKind.exit, 3]);
   expect(reader.next()).toBe(true);
-  expect([reader.takeRun((attachment) => attachment).frames, reader.next()]).toEqual([1, false]);
+  expect([runOf(reader).frames, reader.next()]).toEqual([1, false]);
 });
 
 test('a plain tell has the bytes of any other, whatever the pack held before', () => {
@@ -100,7 +103,7 @@ function repeats(count: number): readonly Uint8Array[] {
   const words = Int32Array.from({ length: count }, (_, number) => number);
   const tell = { low: 5, high: 6, detail: 7, words, word: 0, bytes: 4 };
   pack.addPlainTell(target, tell);
-  for (let word = 1; word < count; word++) pack.repeat(target, tell, word);
+  pack.repeat(target, { ...tell, word: 1 }, count - 1);
   pack.close();
   return packs;
 }
@@ -118,9 +121,19 @@ test('repeats take one word more than their fields, and each pack begins with a 
 test('a run may begin at a repeat', () => {
   const reader = new FrameReader(repeats(4)[0] as Uint8Array);
   expect([reader.next(), reader.next()]).toEqual([true, true]);
-  const { reader: run, frames } = reader.takeRun((attachment) => attachment);
+  const { reader: run, frames } = runOf(reader);
   expect([frames, run.low, run.detail, run.payload[0]]).toEqual([3, 5, 7, 1]);
   expect([run.next(), run.next(), run.payload[0], run.next()]).toEqual([true, true, 3, false]);
+});
+
+test('a run keeps its payload and rest when the seat uses the parcel again', () => {
+  const sent = { payload: new Uint8Array(200).fill(1), rest: Uint8Array.of(2) };
+  const frames = encodeFrame(FrameKind.tell, sent);
+  const reader = new FrameReader(frames);
+  reader.next();
+  const { payload, rest } = runOf(reader).reader;
+  frames.fill(0);
+  expect({ payload, rest }).toEqual(sent);
 });
 
 test.each([

@@ -9,12 +9,12 @@ import { bytePool } from '@ganglion/runtime';
 import { ActorsError, textOf } from '../errors.js';
 import {
   encodeFrame, frameBytes, FrameReader, HEAD_BYTES, isKnown, REPEAT_HEAD_BYTES, writeFrame,
-  writePlainTell, writeRepeat,
+  writePlainTell, writeRepeats,
 } from './frame.js';
 import type { Frame, PlainTell } from './frame.js';
 
 /** From a half of it on links send what they are given without a copy. */
-const PACK_BYTES = 32_768;
+export const PACK_BYTES = 32_768;
 /** Larger frames travel alone. */
 const PACKED_BYTES_MAX = 4_096;
 /** Small packs share so much memory until they have arrived. */
@@ -61,18 +61,20 @@ export class Pack {
     writePlainTell(this.#view, this.#reserve(target, HEAD_BYTES + tell.bytes), tell);
   }
 
-  /** Sends the tell that was added last again, with the fields at another word. */
-  repeat(target: PackTarget, tell: PlainTell, word: number): void {
-    const at = this.#end;
-    const end = at + REPEAT_HEAD_BYTES + tell.bytes;
-    if (target !== this.#target || end > PACK_BYTES) {
-      // Not spread: that would be another shape to V8.
-      const { low, high, detail, words, bytes } = tell;
-      this.addPlainTell(target, { low, high, detail, words, word, bytes });
-      return;
-    }
-    this.#end = end;
-    writeRepeat(this.#view, at, tell, word);
+  /** Sends tells with the head of the one that was added last. Their fields follow each other. */
+  repeat(target: PackTarget, tell: PlainTell, count: number): void {
+    const { low, high, detail, words, bytes } = tell;
+    const stride = REPEAT_HEAD_BYTES + bytes;
+    const room = target === this.#target ? Math.floor((PACK_BYTES - this.#end) / stride) : 0;
+    const fitting = Math.min(count, room);
+    writeRepeats(this.#view, this.#end, tell, fitting);
+    this.#end += fitting * stride;
+    if (fitting === count) return;
+    // Not spread: that would be another shape to V8.
+    const from = (index: number): PlainTell =>
+      ({ low, high, detail, words, word: tell.word + index * (bytes >> 2), bytes });
+    this.addPlainTell(target, from(fitting));
+    this.repeat(target, from(fitting + 1), count - fitting - 1);
   }
 
   /** Where the next frame for a node is to be written. */

@@ -116,8 +116,8 @@ export class Peer implements PackTarget {
   }
 
   /** As `Pack.repeat`. */
-  repeat(tell: PlainTell, word: number): void {
-    this.#pack.repeat(this, tell, word);
+  repeat(tell: PlainTell, count: number): void {
+    this.#pack.repeat(this, tell, count);
   }
 
   push(parcel: Parcel): void {

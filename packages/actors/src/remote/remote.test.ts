@@ -7,6 +7,7 @@ import { countDeadLetters } from '../dead-letters.js';
 import { fillHeap } from '../fixtures/near-node.js';
 import { gpuRef, ref, reply, u32, value } from '../kinds.js';
 import { ActorBlock } from '../layouts.js';
+import { settleDebts, waitingFor } from '../mail-account.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedSystem } from '../testing/stepped.js';
@@ -140,6 +141,28 @@ test('STAND-IN-4: who has waited gets more room, which ends with the stand-in', 
   const { localDebt, remoteDebt } = ActorBlock.plain;
   expect(counter.alive).toBe(false);
   expect([words[block + localDebt], words[block + remoteDebt]]).toEqual([0, 0]);
+});
+
+test('STAND-IN-4, ACTORS-W1: a lent credit that a dead sender had is counted anew', async () => {
+  const nodes = cluster('a', 'b');
+  const near = nodes.system('a');
+  const counter = near.spawnOn('b', Counter, { count: 0 });
+  const { main } = near;
+  const { index } = counter.id;
+  const roomAfterWait = async (): Promise<number> => {
+    while (counter.room > 0) counter.tell.increment({ by: 1 });
+    const sent = counter.tellWait.increment({ by: 1 });
+    await nodes.settle();
+    const { room } = counter;
+    main.waits.retry();
+    await settled(nodes, sent);
+    return room;
+  };
+  await nodes.settle();
+  expect(await roomAfterWait()).toBe(252);
+  main.words[main.blockOf(index) + ActorBlock.plain.remoteDebt] += 1;
+  expect(settleDebts(main, index, main.blockOf(index))).toBe(true);
+  expect([waitingFor(main, index), await roomAfterWait()]).toEqual([0, 252]);
 });
 
 test('WAITING-2: who waits writes nothing where the next actor of a block has state', async () => {

@@ -1,10 +1,14 @@
 import { expect, test } from 'vitest';
+import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
-import { near, standIn } from '../fixtures/near-node.js';
+import { far, near, standIn } from '../fixtures/near-node.js';
 import { systemStats } from '../inspect.js';
+import { u32 } from '../kinds.js';
 import { ActorBlock, MessageSlot } from '../layouts.js';
 import { TIMER_MESSAGE } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
+import { FrameKind } from './frame.js';
+import type { PlainTell } from './frame.js';
 import { sendRepeats } from './repeats.js';
 
 /** A stand-in with the tells 0 to 3, of which the first is in hand. */
@@ -20,10 +24,11 @@ async function scene() {
   const first = mail.take(block);
   const third = mail.nextSlot(words[block + ActorBlock.plain.mailboxHead]);
   const sent: number[] = [];
-  const peer = { repeat: (_tell: unknown, word: number): void => void sent.push(words[word]) };
+  const repeat = (tell: PlainTell, count: number): void =>
+    void sent.push(...tell.words.subarray(tell.word, tell.word + count));
   const send = (most: number): object => {
     const tell = { low, high, detail: 0, words, word: main.payloadWord(first), bytes: 4 };
-    const count = sendRepeats(mail, { peer, low, high }, tell, most);
+    const count = sendRepeats(mail, block, { repeat }, tell, most);
     const { used } = systemStats(main).slots;
     const left: number[] = [];
     for (let slot = mail.take(block); slot !== 0; slot = mail.take(block))
@@ -71,4 +76,24 @@ test('REPEAT-2: the mailbox has all its room again, and takes more', async () =>
     await node.system.settle();
   }
   expect([total.room, node.link.sent.length]).toEqual([room, 2 * room]);
+});
+
+test.each([0, 1, 3, 33, 64])('a mailbox of tells with %i fields leaves whole', async (size) => {
+  const names = Array.from({ length: size }, (_, field) => `f${field}`);
+  const Sink = actor(import.meta.url, `Sink${size}`, {
+    state: {},
+    messages: { put: Object.fromEntries(names.map((name) => [name, u32])) },
+    receive: { put: () => undefined },
+  });
+  const { system, link } = near({ behaviours: [Sink] });
+  const sink = system.spawnOn('far', Sink);
+  await system.settle();
+  link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+  const tells = Array.from({ length: sink.room }, (_, n) => names.map((__, at) => 100 * n + at));
+  for (const fields of tells)
+    sink.tell.put(Object.fromEntries(names.map((name, at) => [name, fields[at]])));
+  await system.settle();
+  const sent = link.sent.filter(({ kind }) => kind === FrameKind.tell);
+  expect(sent.map(({ payload }) => [...new Int32Array(payload.buffer)])).toEqual(tells);
+  expect([sink.room, systemStats(system.main).slots.used]).toEqual([160, 0]);
 });

@@ -3,54 +3,41 @@
  *
  * REPEAT-1: a repeat is the same plain tell from the same sender to the same receiver. Its slot
  *   owns nothing; that of a timer may be kept, and is none.
- * REPEAT-2: the mailbox is right again only at the end, so this is for the control thread alone,
- *   which has no successor.
+ * REPEAT-2: no word says which repeats are in hand, so this is for the control thread alone, which
+ *   has no successor.
  */
-import { indexOfId } from '../actor-id.js';
-import { ActorBlock, MessageSlot } from '../layouts.js';
+import { SlotList } from '@ganglion/memory';
+import { COUNT_SHIFT } from '../generated/repeats.js';
+import { MessageSlot } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
-import { TIMER_MESSAGE } from '../phases.js';
-import type { IdWords } from '../spawn.js';
+import { PrivateBlock } from '../private-block.js';
+import { seriesMax } from '../series.js';
 import type { PlainTell } from './frame.js';
 import type { Peer } from './peer.js';
 
-const BLOCK_WORDS = ActorBlock.size / 4;
-const SLOT_WORDS = MessageSlot.size / 4;
 const INLINE_WORD = MessageSlot.offset.inline / 4;
-const {
-  next: NEXT, message: MESSAGE, toLow: TO_LOW, toHigh: TO_HIGH, askThread: ASK_THREAD,
-  fromLow: FROM_LOW, fromHigh: FROM_HIGH,
-} = MessageSlot.plain;
-const { mailboxHead: HEAD, mailboxTail: TAIL, localDebt: LOCAL_DEBT } = ActorBlock.plain;
+const REPEATS_WORD = PrivateBlock.offset.repeats / 4;
 
-/** Sends up to `most` repeats behind the tell that was sent last. Returns how many. */
+/**
+ * Sends up to `most` repeats behind the tell that was sent last, from the mailbox at `block`.
+ * Returns how many.
+ */
 export function sendRepeats(
-  { words, slots, slotBase, blocks }: Mailboxes,
-  { peer, low, high }: IdWords & { readonly peer: Pick<Peer, 'repeat'> },
-  first: PlainTell,
+  { own, posts, slots }: Mailboxes,
+  block: number,
+  peer: Pick<Peer, 'repeat'>,
+  { low, high, detail, word, bytes }: PlainTell,
   most: number,
 ): number {
-  const block = blocks + indexOfId(low) * BLOCK_WORDS;
-  const head = first.word - INLINE_WORD;
-  const message = words[head + MESSAGE] & ~TIMER_MESSAGE;
-  const fromLow = words[head + FROM_LOW];
-  const fromHigh = words[head + FROM_HIGH];
-  let slot = words[block + HEAD];
-  let count = 0;
-  for (; count < most && slot !== 0; count++) {
-    const at = slotBase + slot * SLOT_WORDS;
-    const differs = (words[at + MESSAGE] ^ message) | words[at + ASK_THREAD] |
-      (words[at + FROM_LOW] ^ fromLow) | (words[at + FROM_HIGH] ^ fromHigh) |
-      (words[at + TO_LOW] ^ low) | (words[at + TO_HIGH] ^ high);
-    if (differs !== 0) break;
-    peer.repeat(first, at + INLINE_WORD);
-    const next = words[at + NEXT];
-    words[at + TO_LOW] = 0;
-    slots.give(slot);
-    slot = next;
+  const repeats = { low, high, detail, words: own, word: REPEATS_WORD, bytes };
+  const size = bytes >> 2;
+  for (let sent = 0; ;) {
+    const room = Math.min(seriesMax(size), most - sent);
+    const taken = posts.takeRepeats(block, word - INLINE_WORD, size, room);
+    if (taken === 0) return sent;
+    const slot = taken & SlotList.slotMask;
+    if (slot !== 0) slots.give(slot);
+    peer.repeat(repeats, taken >> COUNT_SHIFT);
+    sent += taken >> COUNT_SHIFT;
   }
-  words[block + HEAD] = slot;
-  if (slot === 0) words[block + TAIL] = 0;
-  words[block + LOCAL_DEBT] -= count;
-  return count;
 }

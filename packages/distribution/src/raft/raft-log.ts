@@ -32,7 +32,7 @@ export class RaftLog {
   constructor({ snapshot, entries }: Pick<StoredState, 'snapshot' | 'entries'>) {
     const [first] = entries;
     this.#snapshot = snapshot;
-    this.#before = snapshot;
+    this.#before = placeOf(snapshot);
     this.#entries = entries.filter(({ index }) => index > snapshot.index);
     assert(first === undefined || first.index <= snapshot.index + 1, 'no gap after the snapshot');
     this.#configurations = [snapshot];
@@ -176,7 +176,7 @@ export class RaftLog {
   restore(snapshot: Snapshot): void {
     assert(snapshot.index > this.#committed, `${snapshot.index} is committed`);
     this.#snapshot = snapshot;
-    this.#before = snapshot;
+    this.#before = placeOf(snapshot);
     this.#entries = [];
     this.#configurations = [snapshot];
     this.#committed = snapshot.index;
@@ -214,6 +214,11 @@ export class RaftLog {
   #noteConfiguration(entry: Entry): void {
     if (entry.kind === 'configuration') this.#configurations.push(entry);
   }
+}
+
+/** Without its data, and of the shape that `compact` gives: V8 would compile all callers anew. */
+function placeOf({ index, term }: Snapshot): Place {
+  return { index, term };
 }
 
 /** Bytes of an entry's data. */

@@ -10,9 +10,13 @@ export async function installed(name) {
   return found;
 }
 
-/** Prints the ready line, then a reading a line of input; `run` gives what it completed. */
-export async function serveSamples(note, warmups, run) {
-  for (let i = 0; i < warmups; i++) await run();
+/**
+ * Prints the ready line, then a reading a line of input; `run` gives what it completed. Before, it
+ * runs `warmups` times, and for `warmUpMs` at least.
+ */
+export async function serveSamples(note, warmups, run, warmUpMs = 0) {
+  const warmAtMs = performance.now() + warmUpMs;
+  for (let i = 0; i < warmups || performance.now() < warmAtMs; i++) await run();
   await serveReadings(note, async () => {
     const completed = await run();
     return { completed, check: `count ${completed}` };

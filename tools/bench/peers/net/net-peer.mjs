@@ -1,6 +1,6 @@
 /**
  * Two processes with one TCP connection between them: the blocks of remote/bulk one after the
- * other, and nothing else. Argument: blocks.
+ * other, and nothing else. Arguments: blocks, milliseconds of warm-up at least.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -41,14 +41,14 @@ function far(port, blocks) {
   process.on('disconnect', () => process.exit());
 }
 
-async function near(blocks) {
+async function near(blocks, warmUpMs) {
   const block = Buffer.from(Uint8Array.from({ length: BLOCK_BYTES }, (_, at) => at % PERIOD));
   let expected = 0;
   for (let number = 0; number < blocks; number++) expected += positionOf(number) % PERIOD;
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const program = fileURLToPath(import.meta.url);
-  const other = fork(program, [String(blocks), FAR, String(server.address().port)]);
+  const other = fork(program, [String(blocks), '0', FAR, String(server.address().port)]);
   const [socket] = await once(server, 'connection');
   await serveSamples('node:net with onread, 2 processes', WARMUPS, async () => {
     const taken = once(other, 'message');
@@ -57,12 +57,12 @@ async function near(blocks) {
     const [{ count, sum }] = await taken;
     if (sum !== expected) throw new Error(`the sum is ${sum}, must be ${expected}`);
     return count;
-  });
+  }, warmUpMs);
   socket.destroy();
   server.close();
   other.disconnect();
 }
 
-const [blocksText, role, port] = process.argv.slice(2);
+const [blocksText, warmUpText, role, port] = process.argv.slice(2);
 if (role === FAR) far(Number(port), Number(blocksText));
-else await near(Number(blocksText));
+else await near(Number(blocksText), Number(warmUpText));

@@ -1,6 +1,6 @@
 /**
  * Two processes with one WebSocket between them, and nothing else. Arguments: `count` or
- * `pingpong`, messages.
+ * `pingpong`, messages, milliseconds of warm-up at least.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -66,17 +66,18 @@ function pingpong(socket, messages) {
   });
 }
 
-async function near({ WebSocket }, mode, messages) {
+async function near({ WebSocket }, mode, messages, warmUpMs) {
   const other = fork(fileURLToPath(import.meta.url), [mode, FAR]);
   const [port] = await once(other, 'message');
   const socket = new WebSocket(`ws://127.0.0.1:${port}`, { perMessageDeflate: false });
   await once(socket, 'open');
   const run = mode === 'count' ? sendAll : pingpong;
-  await serveSamples('ws, 2 processes', WARMUPS, () => run(socket, messages));
+  await serveSamples('ws, 2 processes', WARMUPS, () => run(socket, messages), warmUpMs);
   socket.close();
   other.disconnect();
 }
 
-const [mode, amount] = process.argv.slice(2);
+const [mode, amount, warmUp] = process.argv.slice(2);
 const ws = await installed('ws');
-if (ws !== undefined) await (amount === FAR ? far(ws, mode) : near(ws, mode, Number(amount)));
+if (ws !== undefined)
+  await (amount === FAR ? far(ws, mode) : near(ws, mode, Number(amount), Number(warmUp)));

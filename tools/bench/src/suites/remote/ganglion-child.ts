@@ -1,16 +1,20 @@
-/** Ganglion's side of the suite remote. Arguments: workload, amount of work of one sample. */
+/**
+ * Ganglion's side of the suite remote. Arguments: workload, amount of work of one sample,
+ * milliseconds of warm-up at least.
+ */
 import { serveSamples } from '../../child/serve-samples.js';
 import { startTwoNodes } from './two-nodes.js';
 import { workloads } from './workloads.js';
 
 const WARMUPS = 3;
 
-const [name = '', amountText] = process.argv.slice(2);
+const [name = '', amountText, warmUpText] = process.argv.slice(2);
 const workload = workloads[name];
 if (workload === undefined) throw new Error(`no workload has the name ${name}`);
 const nodes = await startTwoNodes(workload.system);
 const run = workload.start(nodes.near, Number(amountText));
-for (let i = 0; i < WARMUPS; i++) await run();
+const warmAtMs = performance.now() + Number(warmUpText);
+for (let i = 0; i < WARMUPS || performance.now() < warmAtMs; i++) await run();
 
 await serveSamples({
   note: `Node ${process.version}, two processes, tcp transport`,

@@ -14,6 +14,8 @@ import { startEpmd } from './epmd.js';
 
 const CHILD = fileURLToPath(new URL('./ganglion-child.js', import.meta.url));
 const LIMIT_MS = 60_000;
+/** Of all on Node, as in the suite raft: after three samples V8 is still compiling. */
+const WARM_UP_MS = 5_000;
 
 const ROUND_TRIP: Metric = {
   name: 'round_trip', unit: 'µs', better: 'lower',
@@ -83,11 +85,12 @@ function remoteCase(spec: RemoteCase): BenchCase {
     peers: ['erlang', bare],
     plan(size, peers) {
       const intended = size === 'small' ? spec.small : spec.full;
+      const amounts = [intended, size === 'small' ? 0 : WARM_UP_MS];
       const program = join(PEERS, bare, file);
       const contestants: readonly Contestant[] = [
-        { subject: 'ganglion', metrics, start: onNode('ganglion', CHILD, name, intended) },
+        { subject: 'ganglion', metrics, start: onNode('ganglion', CHILD, name, ...amounts) },
         { subject: 'erlang', metrics, start: () => erlang(functions, intended) },
-        { subject: bare, metrics, start: onNode(bare, program, ...args, intended) },
+        { subject: bare, metrics, start: onNode(bare, program, ...args, ...amounts) },
       ];
       const isWanted = ({ subject }: Contestant): boolean =>
         subject === 'ganglion' || peers.includes(subject);

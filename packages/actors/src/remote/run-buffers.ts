@@ -1,6 +1,6 @@
 /**
  * Memory for messages that wait for room. That of long runs is used again: V8 collects the whole
- * heap after about 10 MB of new buffers, several times a second in a stream (decision 0022).
+ * heap after about 10 MB of new buffers (decision 0022).
  */
 import { PACK_BYTES } from './pack.js';
 

@@ -1,12 +1,14 @@
-# The level that stands in for AVX-512 is the slowest to build and to run. Sanitizers do without it
-# where they have the real one.
-if(GANGLION_SANITIZE AND avx512 IN_LIST levels AND NOT CMAKE_CROSSCOMPILING)
+# The level that stands in for AVX-512 is the slowest to build and to run. Tests do without it where
+# they have the real one, and in an emulator, whose host has one or the other.
+if(avx512 IN_LIST levels AND NOT CMAKE_CROSSCOMPILING)
   include(CheckCXXSourceRuns)
   check_cxx_source_runs("int main() { return !__builtin_cpu_supports(\"avx512f\"); }" RUNS_AVX512)
 endif()
-if(RUNS_AVX512)
+if(RUNS_AVX512 OR CMAKE_CROSSCOMPILING)
   add_library(testing INTERFACE)
   target_link_libraries(testing INTERFACE core)
+  add_test(NAME syntax_wide COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only -Wno-psabi
+    -I${CMAKE_SOURCE_DIR}/core ${CMAKE_SOURCE_DIR}/core/testing/level_wide.cc)
 else()
   add_library(testing STATIC core/testing/level_wide.cc)
   target_link_libraries(testing PUBLIC core)

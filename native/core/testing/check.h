@@ -78,7 +78,7 @@ inline int64_t differing(const std::vector<float>& x, const std::vector<float>& 
   return count;
 }
 
-// Every level of this machine, and the test level with the sizes of AVX-512.
+// Every level of this machine, and the stand-in for AVX-512 where tests.cmake builds it.
 template <typename Each>
 void forEachLevel(Each each) {
   const cpu::Levels& available = cpu::availableLevels();

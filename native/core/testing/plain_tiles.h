@@ -36,23 +36,20 @@ void storeTile(float* to, int64_t stride) {
   for (int r = 0; r < 16; r++) memcpy(to + r * stride, tiles[kTile][r], sizeof tiles[0][0]);
 }
 
-float halfOf(const float& pair, int half) {
-  uint32_t bits;
-  memcpy(&bits, &pair, sizeof bits);
-  bits = bits >> 16 * half << 16;
-  float x;
-  memcpy(&x, &bits, sizeof x);
-  return x;
-}
-
+// It touches nothing but `tiles`, so sanitizers would only slow it down.
 template <int kSums, int kA, int kB>
-void multiplyTiles() {
+__attribute__((no_sanitize("address", "undefined"))) void multiplyTiles() {
+  uint32_t a[16][16], b[16][16];
+  memcpy(a, tiles[kA], sizeof a);
+  memcpy(b, tiles[kB], sizeof b);
   for (int i = 0; i < 16; i++) {
     for (int j = 0; j < 16; j++) {
       float chains[2] = {};
       for (int k = 0; k < 32; k++) {
-        const float a = halfOf(tiles[kA][i][k / 2], k % 2);
-        chains[k % 2] = std::fma(a, halfOf(tiles[kB][k / 2][j], k % 2), chains[k % 2]);
+        const int half = k % 2;
+        const float x = __builtin_bit_cast(float, a[i][k / 2] >> 16 * half << 16);
+        const float y = __builtin_bit_cast(float, b[k / 2][j] >> 16 * half << 16);
+        chains[half] = __builtin_fmaf(x, y, chains[half]);
       }
       tiles[kSums][i][j] += chains[0] + chains[1];
     }

@@ -64,19 +64,20 @@ class SteppedSeat implements ClusterSeat, Claimant {
 
   send(to: string, frame: Uint8Array, attachment?: Uint8Array): void {
     const { inbox } = this.#seats.find(({ id }) => id === to) ?? {};
-    inbox?.push({ from: this, frame: frame.slice(), attachment });
+    inbox?.push({ from: this, frame: new Uint8Array(frame), attachment });
   }
 
-  /** Takes a frame in; its attachment is copied, as on a link. */
+  /** Its attachment is copied, as on a link. Then the frame is spoilt, for whoever has kept it. */
   receive({ from, frame, attachment }: Letter): void {
     if (attachment === undefined) {
       this.handler?.receive(from.id, frame);
-      return;
+    } else {
+      const berth = this.handler?.attachments.allocate(attachment.length);
+      berth?.set(attachment);
+      this.handler?.receive(from.id, frame, berth ?? attachment.slice());
+      from.handler?.attachments.free(attachment);
     }
-    const berth = this.handler?.attachments.allocate(attachment.length);
-    berth?.set(attachment);
-    this.handler?.receive(from.id, frame, berth ?? attachment.slice());
-    from.handler?.attachments.free(attachment);
+    frame.fill(0xff);
   }
 
   bufferedBytes(to: string): number {

@@ -9,7 +9,7 @@ import type { Mailboxes } from '../mailbox.js';
 import { SIGNAL_BITS } from '../notices.js';
 import { Phase, Signal } from '../phases.js';
 import { MARKED } from '../ready-mark.js';
-import { actor, blockOf, own, threadOf } from './places.js';
+import { actor, blockOf, own, threadWord } from './places.js';
 
 /** See the file's header. `isPinned` and `starts` are 0 or 1. */
 export interface BlockRoutines {
@@ -63,7 +63,8 @@ export function blocksText(mail: Mailboxes, sections: ActorSections): string {
 
 /** Nobody can have marked a block that never had an actor. */
 function publishOf(mail: Mailboxes): string {
-  const { sendPasses, sendActor } = threadOf(mail);
+  const sendPasses = threadWord(mail, 'sendPasses');
+  const sendActor = threadWord(mail, 'sendActor');
   return `const before = ${actor.idLow};
     const low = before | index;
     let high = ${actor.idHigh};

@@ -13,17 +13,17 @@ export interface GeneratedMemory {
   readonly bytes: Uint8Array;
 }
 
-/** How often each text was compiled over a memory. */
-const repeats = new WeakMap<Int32Array, Map<string, number>>();
+/** How many texts of each length were compiled over a memory. */
+const repeats = new WeakMap<Int32Array, Map<number, number>>();
 
 /**
  * The text, unlike all others of its system: of equal ones V8 makes one code, in which nothing
  * enclosed is a constant. Systems do share code, which a simulation of thousands needs.
  */
 function unique(words: Int32Array, text: string): string {
-  const counts = repeats.get(words) ?? new Map<string, number>();
-  const count = counts.get(text) ?? 0;
-  repeats.set(words, counts.set(text, count + 1));
+  const counts = repeats.get(words) ?? new Map<number, number>();
+  const count = counts.get(text.length) ?? 0;
+  repeats.set(words, counts.set(text.length, count + 1));
   return `${text} // ${count}`;
 }
 

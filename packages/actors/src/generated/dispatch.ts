@@ -17,7 +17,7 @@ import { BY_REFERENCE, SERIES } from '../phases.js';
 import type { References } from '../references.js';
 import type { GeneratedMemory } from './compile.js';
 import { giveCredit } from './lists.js';
-import { blockOf, giveSlot, own, slotIn, slotWord, threadOf } from './places.js';
+import { blockOf, giveSlot, own, slotIn, slotWord, threadWord } from './places.js';
 import { EXPIRED } from './views.js';
 import type { FieldsViewObject } from './views.js';
 
@@ -134,7 +134,7 @@ export function dispatchOf(
         const kind = header & ${KIND_MASK};
         reductions = (series[kind] ?? compileSeries(kind))(self, index, slot, reductions) | 0;
         if (reductions < 0) break turn;
-        if (reductions === 0 || ${threadOf(mail).isLookDue} !== 0) break;
+        if (reductions === 0 || ${threadWord(mail, 'isLookDue')} !== 0) break;
       }
       ${takeOf(mail)}
       if (${IS_STALE}) {
@@ -155,7 +155,7 @@ export function dispatchOf(
         ${giveSlot(mail, 'slots.give(slot);')}
       }
       if (self.stopRequested === true) { ${stopped} break turn; }
-      if (${threadOf(mail).isLookDue} !== 0) break;
+      if (${threadWord(mail, 'isLookDue')} !== 0) break;
     }`;
 }
 

@@ -2,7 +2,7 @@
 import { Handoff } from '../handoffs.js';
 import { MessageSlot, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
-import { actor, blockOf, indexIn, own, SIGNALS, stamped, threadOf } from './places.js';
+import { actor, blockOf, indexIn, own, SIGNALS, stamped, threadWord } from './places.js';
 
 /** Words of the largest payload of a hand-off. */
 export const HANDOFF_WORDS = 2;
@@ -29,15 +29,14 @@ export function openOf({ localHalf }: Mailboxes): string {
  * @param writes statements that write the payload at word `at`
  */
 export function handOffOf(mail: Mailboxes, form: number, writes: string): string {
-  const thread = threadOf(mail);
   return `const block = ${blockOf(mail, 'low')};
     if ((${actor.owner} ^ ${mail.thread} | ${actor.idLow} ^ low | ${actor.idHigh} ^ high |
       ${actor.remoteStack}) !== 0 || ${actor.scheduled} !== 0) return false;
     const at = ${mail.threadBlock + ThreadBlock.word.handoffFirst};
     ${writes}
-    ${thread.handoffForm} = ${form};
-    ${thread.handoffHigh} = high;
-    ${thread.handoffLow} = low;
+    ${threadWord(mail, 'handoffForm')} = ${form};
+    ${threadWord(mail, 'handoffHigh')} = high;
+    ${threadWord(mail, 'handoffLow')} = low;
     ${own.handoff} = ${Handoff.made};
     return true;`;
 }
@@ -62,7 +61,6 @@ export interface RelayStatements {
  */
 export function relayOf(mail: Mailboxes, statements: RelayStatements): string {
   const { behaviour, arrive, enter, leave, handle } = statements;
-  const thread = threadOf(mail);
   const handled = `{ ${leave} return ${Relayed.handled}; }`;
   return `const payload = ${mail.threadBlock + ThreadBlock.word.relayedFirst};
     ${arrive}
@@ -70,13 +68,13 @@ export function relayOf(mail: Mailboxes, statements: RelayStatements): string {
       ${beginOf(mail)}
       ${enter}
       ${handle}
-      ${thread.relayedLow} = 0;
+      ${threadWord(mail, 'relayedLow')} = 0;
       if (${own.handoff} !== ${Handoff.made} || ${own.relaysLeft} === 0 ||
-        ${thread.isLookDue} !== 0) ${handled}
+        ${threadWord(mail, 'isLookDue')} !== 0) ${handled}
       ${actor.scheduled} = 0;
       let next;
       {
-        const block = ${blockOf(mail, thread.handoffLow)};
+        const block = ${blockOf(mail, threadWord(mail, 'handoffLow'))};
         if ((${actor.epoch} | ${actor.isNew} | ${SIGNALS}) !== 0) ${handled}
         next = ${actor.behaviour};
       }
@@ -93,24 +91,24 @@ export function relayOf(mail: Mailboxes, statements: RelayStatements): string {
 
 /** Takes the hand-off in hand (HANDOFF-4), and then begins the turn of its actor. */
 function beginOf(mail: Mailboxes): string {
-  const thread = threadOf(mail);
-  return `const low = ${thread.handoffLow};
-    const high = ${thread.handoffHigh};
-    const form = ${thread.handoffForm};
+  return `const low = ${threadWord(mail, 'handoffLow')};
+    const high = ${threadWord(mail, 'handoffHigh')};
+    const form = ${threadWord(mail, 'handoffForm')};
     const block = ${blockOf(mail, 'low')};
-    ${thread.relayedFirst} = ${thread.handoffFirst};
-    ${thread.relayedSecond} = ${thread.handoffSecond};
-    ${thread.relayedForm} = form;
-    ${thread.relayedSequence} = ${stamped(idSequenceLow)} = (${stamped(idSequenceLow)} + 1) | 0;
-    ${thread.relayedFromLow} = ${stamped(fromLow)};
-    ${thread.relayedFromHigh} = ${stamped(fromHigh)};
-    ${thread.relayedLow} = low;
+    ${threadWord(mail, 'relayedFirst')} = ${threadWord(mail, 'handoffFirst')};
+    ${threadWord(mail, 'relayedSecond')} = ${threadWord(mail, 'handoffSecond')};
+    ${threadWord(mail, 'relayedForm')} = form;
+    ${threadWord(mail, 'relayedSequence')} =
+      ${stamped(idSequenceLow)} = (${stamped(idSequenceLow)} + 1) | 0;
+    ${threadWord(mail, 'relayedFromLow')} = ${stamped(fromLow)};
+    ${threadWord(mail, 'relayedFromHigh')} = ${stamped(fromHigh)};
+    ${threadWord(mail, 'relayedLow')} = low;
     ${actor.scheduled} = 1;
-    ${thread.handoffLow} = 0;
+    ${threadWord(mail, 'handoffLow')} = 0;
     ${own.handoff} = ${Handoff.open};
     ${own.relaysLeft} -= 1;
-    ${thread.turnSequence} += 2;
-    ${thread.turnActor} = ${indexIn(mail, 'low')};
+    ${threadWord(mail, 'turnSequence')} += 2;
+    ${threadWord(mail, 'turnActor')} = ${indexIn(mail, 'low')};
     ${stamped(fromLow)} = low;
     ${stamped(fromHigh)} = high;`;
 }

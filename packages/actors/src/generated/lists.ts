@@ -2,7 +2,7 @@
 import { ActorBlock, MessageSlot } from '../layouts.js';
 import { FRONT_ENTRIES, PrivateBlock, TOP_ENTRIES } from '../private-block.js';
 import type { Mailboxes } from '../mailbox.js';
-import { actor, header, own, slotWord, threadOf } from './places.js';
+import { actor, header, own, slotWord, threadWord } from './places.js';
 import { prefetchActor, prefetchMessage } from './prefetches.js';
 
 const PAYLOAD = MessageSlot.offset.inline / 4;
@@ -25,7 +25,7 @@ export function appendList(mail: Mailboxes, first: string, last: string): string
  * pointer of the oldest message names one that was handled, and is in use again.
  */
 export function appendStack(mail: Mailboxes): string {
-  const { refilling } = threadOf(mail);
+  const refilling = threadWord(mail, 'refilling');
   return `${refilling} = newest;
     let turned = 0;
     let rest = newest;

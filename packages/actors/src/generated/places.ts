@@ -95,9 +95,9 @@ export const header: Texts<typeof MessageSlot> =
 export const own: Texts<typeof PrivateBlock> =
   textsOf(PrivateBlock.plain, (word) => `own[${word}]`);
 
-/** The words of the thread's shared block. */
-export function threadOf({ threadBlock }: Mailboxes): Texts<typeof ThreadBlock> {
-  return textsOf(ThreadBlock.plain, (word) => `words[${threadBlock + word}]`);
+/** A word of the thread's shared block. */
+export function threadWord(mail: Mailboxes, name: keyof typeof ThreadBlock.plain): string {
+  return `words[${mail.threadBlock + ThreadBlock.plain[name]}]`;
 }
 
 /** What the thread's stamp has for this word of a header. */

@@ -16,7 +16,7 @@ import { blocksText } from './blocks.js';
 import type { ActorSections, BlockRoutines } from './blocks.js';
 import { appendList, appendStack, refill, scheduleIdle } from './lists.js';
 import {
-  actor, blockOf, header, indexIn, own, stamped, takeSlot, threadOf, untakeSlot,
+  actor, blockOf, header, indexIn, own, stamped, takeSlot, threadWord, untakeSlot,
 } from './places.js';
 import { readyText } from './ready.js';
 import type { ReadyRoutines } from './ready.js';
@@ -115,7 +115,7 @@ function post(mail: Mailboxes, writes: string, remote: string): string {
     if (${actor.idLow} !== low || ${actor.idHigh} !== high || free === 0) ${NOT_BEGUN}
     if (${actor.owner} !== ${mail.thread}) { ${remote} }
     if (${actor.remoteStack} !== 0) ${NOT_BEGUN}
-    if ((${threadOf(mail).turnSequence} & 1) === 0 && ${actor.ring} !== 0 &&
+    if ((${threadWord(mail, 'turnSequence')} & 1) === 0 && ${actor.ring} !== 0 &&
       words[${headCell(mail)}] > 0) ${NOT_BEGUN}
     let debt = ${actor.localDebt};
     if (debt >= ${mail.ringLimit}) {
@@ -147,7 +147,9 @@ function pullCredits({ batch, remoteHalf }: Mailboxes): string {
 
 /** All within SENDING-1. */
 function remotePost(mail: Mailboxes, writes: string): string {
-  const { sendPasses, sendActor, sendSlot } = threadOf(mail);
+  const sendPasses = threadWord(mail, 'sendPasses');
+  const sendActor = threadWord(mail, 'sendActor');
+  const sendSlot = threadWord(mail, 'sendSlot');
   const leave = `${sendSlot} = 0; ${sendActor} = 0; ${sendPasses} += 1;`;
   return `${sendPasses} += 1;
     ${sendActor} = ${indexIn(mail, 'low')};
@@ -181,7 +183,7 @@ function ringPost(mail: Mailboxes, writes: string, leave: string): string {
     ${writes}
     ${own.seriesLow} = 0;
     ${header.next} = 0;
-    ${threadOf(mail).sendSlot} = slot;
+    ${threadWord(mail, 'sendSlot')} = slot;
     ${header.toLow} = low;
     ${pushOf(mail, `if (atomics.load(${sleeping}) !== 0) return ${Posted.unowned} - worker;
       ${leave}

@@ -10,7 +10,7 @@ import { ActorBlock, ThreadBlock } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import { SIGNAL_BITS_MASK } from '../notices.js';
 import { scheduleIdle } from './lists.js';
-import { actor, blockOf, indexIn, own, threadOf } from './places.js';
+import { actor, blockOf, indexIn, own, threadWord } from './places.js';
 import { prefetchActor, prefetchFreeSlot, prefetchMessage, prefetchThread } from './prefetches.js';
 import { headCell } from './ring.js';
 
@@ -75,7 +75,8 @@ export function readyText(mail: Mailboxes): string {
 }
 
 function glanceText(mail: Mailboxes): string {
-  const { hintSender, hintSlot } = threadOf(mail);
+  const hintSender = threadWord(mail, 'hintSender');
+  const hintSlot = threadWord(mail, 'hintSlot');
   const { handed, inbox, readyStack } = ThreadBlock.word;
   const load = (word: number): string => `atomics.load(${mail.threadBlock + word})`;
   return `function glance(looks) {

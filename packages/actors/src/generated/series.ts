@@ -4,7 +4,7 @@ import type { Mailboxes } from '../mailbox.js';
 import { SERIES } from '../phases.js';
 import { LAST_SHIFT, POSITION, SERIES_MAX, seriesMax } from '../series.js';
 import { giveCredit } from './lists.js';
-import { actor, blockOf, header, own, slotIn, slotWord, stamped, threadOf } from './places.js';
+import { actor, blockOf, header, own, slotIn, slotWord, stamped, threadWord } from './places.js';
 
 const PAYLOAD = MessageSlot.offset.inline / 4;
 const LAST_BITS = (SERIES_MAX - 1) << LAST_SHIFT;
@@ -64,7 +64,7 @@ export function seriesOf(mail: Mailboxes, { stride, handle, after }: SeriesState
       ${handle}
       words[at + ${POSITION}] = position;
       ${after}
-    } while (position < end && ${threadOf(mail).isLookDue} === 0);
+    } while (position < end && ${threadWord(mail, 'isLookDue')} === 0);
     if (position < last) return 0;
     for (let word = at + ${PAYLOAD}; word < at + ${PAYLOAD + stride}; word++)
       words[word] = words[word + last * ${stride}];

@@ -1,7 +1,7 @@
 /** The routines of a thread for its list of free slots (PLACES-2). */
 import { Handoff } from '../handoffs.js';
 import type { Mailboxes } from '../mailbox.js';
-import { giveSlot, header, own, slotWord, takeSlot, threadOf } from './places.js';
+import { giveSlot, header, own, slotWord, takeSlot, threadWord } from './places.js';
 
 /** See the file's header. */
 export interface SlotRoutines {
@@ -13,7 +13,7 @@ export interface SlotRoutines {
 
 /** The text of the SlotRoutines. */
 export function slotsText(mail: Mailboxes): string {
-  const { releasing } = threadOf(mail);
+  const releasing = threadWord(mail, 'releasing');
   return `function takeSlot() {
       const free = ${own.freeSlots};
       if (free === 0 || ${own.handoff} !== ${Handoff.closed}) return 0;

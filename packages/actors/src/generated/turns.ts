@@ -19,7 +19,7 @@ import type { DispatchedMessage, DispatchExits, DispatchScope, HeldHandler } fro
 import { HANDOFF_WORDS, openOf, Relayed, relayOf } from './handoffs.js';
 import { frontAt, topAt } from './lists.js';
 import {
-  actor, blockOf, indexIn, own, SIGNALS, slotIn, slotWord, stamped, threadOf,
+  actor, blockOf, indexIn, own, SIGNALS, slotIn, slotWord, stamped, threadWord,
 } from './places.js';
 import { seriesOf } from './series.js';
 import { EXPIRED } from './views.js';
@@ -249,7 +249,8 @@ function endOf({ threadBlock }: Mailboxes): string {
  * actor there that needs one is left to the worker.
  */
 function nextOf(mail: Mailboxes, behaviour: number): string {
-  const { isLookDue, stealRequest } = threadOf(mail);
+  const isLookDue = threadWord(mail, 'isLookDue');
+  const stealRequest = threadWord(mail, 'stealRequest');
   return `const position = ${own.frontHead};
     const turns = (${own.turns} - 1) | 0;
     if (turns <= 0 || ${own.handled} >= ${own.budget} || (${stealRequest} | ${isLookDue}) !== 0)

@@ -6,6 +6,7 @@
 import { seededRandom } from '@ganglion/runtime';
 import { describe, expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import type { AnyBehaviour } from '../contract/behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
 import { countDeadLetters } from '../dead-letters.js';
@@ -142,13 +143,7 @@ const Kin = actor(import.meta.url, 'Kin', {
   exited: (self, event) => void told.push(`exited ${self.state.place} ${event.ref.id.index}`),
 });
 
-const BEHAVIOURS = [Relay, Keeper, Giver, Kin, Poster, Oracle];
-
 class Stage extends DyingWorker {
-  constructor(...deathsAt: readonly number[]) {
-    super(BEHAVIOURS, deathsAt);
-  }
-
   /** The same actor, as the far worker addresses it. */
   onFar(actorRef: ActorRef<typeof Relay>): ActorRef<typeof Relay> {
     return this.on(this.far, actorRef, Relay);
@@ -205,6 +200,8 @@ function leftovers({ memory }: Stage): { readonly slots: number; readonly debts:
 }
 
 interface DeathScenario {
+  /** Every thread of every run compiles these. */
+  readonly behaviours: readonly AnyBehaviour[];
   run(stage: Stage): Promise<void>;
   check(stage: Stage): Promise<void>;
 }
@@ -226,9 +223,10 @@ async function perform(stage: Stage, { run, check }: DeathScenario): Promise<num
 
 /** Runs a scenario with a death before every access that it makes without one; returns these. */
 async function dieEverywhere(make: () => DeathScenario): Promise<number> {
-  const accesses = await perform(new Stage(), make());
+  const { behaviours } = make();
+  const accesses = await perform(new Stage(behaviours, []), make());
   for (let death = 1; death <= accesses; death++) {
-    const stage = new Stage(death);
+    const stage = new Stage(behaviours, [death]);
     try {
       await perform(stage, make());
     } catch (cause) {
@@ -242,14 +240,15 @@ async function dieEverywhere(make: () => DeathScenario): Promise<number> {
 /** Runs a scenario with two deaths, the second of the successor; returns its latest write. */
 async function dieTwice(make: () => DeathScenario, pairs: number): Promise<number> {
   const random = seededRandom(1);
-  const accesses = await perform(new Stage(), make());
+  const { behaviours } = make();
+  const accesses = await perform(new Stage(behaviours, []), make());
   let latest = 0;
   for (let pair = 0; pair < pairs; pair++) {
     const first = 1 + random.below(accesses);
-    const whole = new Stage(first, Number.MAX_SAFE_INTEGER);
+    const whole = new Stage(behaviours, [first, Number.MAX_SAFE_INTEGER]);
     const later = (await perform(whole, make())) - first;
     const second = 1 + random.below(later);
-    const stage = new Stage(first, second);
+    const stage = new Stage(behaviours, [first, second]);
     try {
       await perform(stage, make());
     } catch (cause) {
@@ -266,6 +265,7 @@ function relaying(): DeathScenario {
   let actors: readonly ActorRef<typeof Relay>[] = [];
   let asked: Promise<unknown> = Promise.resolve();
   return {
+    behaviours: [Relay],
     async run(stage) {
       const beyond = stage.spawn(FAR, { place: 3 });
       const second = stage.spawn(NEAR, { place: 2 });
@@ -302,6 +302,7 @@ function echoing(): DeathScenario {
   const sent: number[] = [];
   let actors: readonly ActorRef<typeof Relay>[] = [];
   return {
+    behaviours: [Relay],
     async run(stage) {
       const relay = stage.spawn(NEAR, { place: 1 });
       actors = [relay];
@@ -328,6 +329,7 @@ function echoing(): DeathScenario {
 function movingAbout(): DeathScenario {
   let actors: readonly ActorRef<typeof Relay>[] = [];
   return {
+    behaviours: [Relay],
     async run(stage) {
       const second = stage.spawn(NEAR, { place: 2 });
       const relay = stage.spawn(NEAR, { place: 1, near: second });
@@ -362,6 +364,7 @@ function movingAbout(): DeathScenario {
 function timing(): DeathScenario {
   let actors: readonly ActorRef<typeof Relay>[] = [];
   return {
+    behaviours: [Relay],
     async run(stage) {
       const one = stage.spawn(NEAR, { place: 1 });
       const stays = stage.spawn(NEAR, { place: 2 });
@@ -413,6 +416,7 @@ function ending(): DeathScenario {
   let killed: ActorRef<typeof Relay> | undefined;
   let asked: readonly Promise<unknown>[] = [];
   return {
+    behaviours: [Relay],
     async run(stage) {
       other = stage.spawn(NEAR, { place: 1 });
       ended = stage.spawn(NEAR, { place: 2 }, 0);
@@ -446,6 +450,7 @@ function answering(): DeathScenario {
   const askAll = ({ ask }: ActorRef<typeof Oracle>): Promise<unknown>[] =>
     [ask.read(), ask.tale(), ask.ignore(), ask.fail()].map(outcomeOf);
   return {
+    behaviours: [Oracle],
     async run(stage) {
       const oracle = stage.spawnOf(Oracle, NEAR, { place: 7 });
       const far = stage.spawnOf(Oracle, FAR, { place: 8 });
@@ -478,6 +483,7 @@ function answering(): DeathScenario {
 function giving(): DeathScenario {
   let keeper: ActorRef<typeof Keeper> | undefined;
   return {
+    behaviours: [Keeper, Giver],
     async run(stage) {
       keeper = stage.spawnOf(Keeper, NEAR, undefined);
       const giver = stage.spawnOf(Giver, NEAR, { to: keeper });
@@ -515,6 +521,7 @@ function giving(): DeathScenario {
 /** Posters of both workers have mail with actors of both that end or fail, and get it back. */
 function returning(): DeathScenario {
   return {
+    behaviours: [Poster],
     async run(stage) {
       const near = stage.spawnOf(Poster, NEAR, { place: 1 });
       const far = stage.spawnOf(Poster, FAR, { place: 2 });
@@ -565,6 +572,7 @@ function relating(): DeathScenario {
   let ended: readonly ActorRef[] = [];
   let restarted: readonly ActorRef[] = [];
   return {
+    behaviours: [Kin],
     async run(stage) {
       const near = stage.spawnKin(NEAR, 1, 1);
       const far = stage.spawnKin(FAR, 2, 1);

@@ -20,13 +20,15 @@ export interface Access {
 /** Carries out an access and returns the word's value before it. */
 export type WordAccess = (access: Access) => number;
 
-const targets = new WeakMap<object, WordAccess>();
+/** Not a WeakMap: its values outlive young collections, and with them whole schedules. */
+const ACCESS = Symbol('access');
 const realAtomics = Atomics;
 
 /** A stand-in for `like`: its length and offset, and accesses that go to `access`. */
 export function instrumentWords(like: Int32Array, access: WordAccess): Int32Array {
-  const words = new Proxy(like, {
+  return new Proxy(like, {
     get(_target, key): unknown {
+      if (key === ACCESS) return access;
       const word = wordOf(key);
       if (word >= 0) return access({ plain: true, operation: 'read', word });
       if (key === 'length' || key === 'byteOffset') return like[key];
@@ -39,8 +41,6 @@ export function instrumentWords(like: Int32Array, access: WordAccess): Int32Arra
       return true;
     },
   });
-  targets.set(words, access);
-  return words;
 }
 
 /**
@@ -66,7 +66,7 @@ function wordOf(key: string | symbol): number {
 type Words = Int32Array;
 
 function accessOf(words: Words): WordAccess {
-  const access = targets.get(words);
+  const access = (words as { readonly [ACCESS]?: WordAccess })[ACCESS];
   assert.ok(access !== undefined, 'Atomics inside an exploration are on its words');
   return access;
 }

@@ -51,7 +51,7 @@ export class RaceDetector {
     const { plain } = access;
     const own = this.#threads[thread];
     const count = own.length;
-    const word = (this.#words[name] ?? Array.from({ length: count * SORTS }, () => 0)).slice();
+    const word = this.#words[name]?.slice() ?? Array<number>(count * SORTS).fill(0);
     // Indexing and Atomics.store learn nothing from the word.
     const learns = !plain && access.operation !== 'store';
     const clock = learns ? own.map((time, i) => Math.max(time, word[RELEASED * count + i])) : own;

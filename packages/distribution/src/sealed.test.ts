@@ -13,8 +13,9 @@ it('a sealed file gives its counts back, and none after any cut or flipped bit',
 it.each([
   [0, 0], [2 ** 18, 0], [2 ** 18 + 1, 1], [2 ** 20, 3],
 ])('%i bytes are sealed in slices as at once, with %i pauses', async (length, pauses) => {
-  const contents = new Uint8Array(length).map((_, at) => at % 251);
+  const contents = new Uint8Array(3 + length).map((_, at) => at % 251);
   const pause = vi.fn<() => Promise<void>>(async () => undefined);
-  expect(Buffer.compare(await sealInSlices(contents, pause), seal(contents))).toBe(0);
+  const file = await sealInSlices(contents.subarray(0, 3), contents.subarray(3), pause);
+  expect(Buffer.compare(file, seal(contents))).toBe(0);
   expect(pause).toHaveBeenCalledTimes(pauses);
 });

@@ -14,20 +14,25 @@ export function seal(contents: Uint8Array): Uint8Array {
   return Buffer.concat([contents, hashOf(contents)]);
 }
 
-/** As `seal`, for contents that would hold up the thread: awaits `pause` between two slices. */
+/**
+ * As `seal` of `head` and `body`, for a body that would hold up the thread: awaits `pause` between
+ * two slices of it.
+ */
 export async function sealInSlices(
-  contents: Uint8Array,
+  head: Uint8Array,
+  body: Uint8Array,
   pause: () => Promise<void>,
 ): Promise<Uint8Array> {
-  const file = Buffer.allocUnsafeSlow(contents.length + HASH_BYTES);
-  const hash = createHash('sha256');
-  for (let at = 0; at < contents.length; at += SLICE_BYTES) {
+  const file = Buffer.allocUnsafeSlow(head.length + body.length + HASH_BYTES);
+  file.set(head);
+  const hash = createHash('sha256').update(head);
+  for (let at = 0; at < body.length; at += SLICE_BYTES) {
     if (at > 0) await pause();
-    const slice = contents.subarray(at, at + SLICE_BYTES);
-    file.set(slice, at);
+    const slice = body.subarray(at, at + SLICE_BYTES);
+    file.set(slice, head.length + at);
     hash.update(slice);
   }
-  file.set(hash.digest(), contents.length);
+  file.set(hash.digest(), head.length + body.length);
   return file;
 }
 

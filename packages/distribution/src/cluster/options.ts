@@ -114,7 +114,7 @@ export interface ClusterOptions {
    * When Raft replaces its log by a snapshot; of no use with another `consensus`.
    * @default as `raft()` does
    */
-  readonly compaction?: Pick<RaftOptions, 'snapshotBytes' | 'trailingEntries'>;
+  readonly compaction?: Pick<RaftOptions, 'snapshotBytes' | 'snapshotEntries' | 'trailingEntries'>;
   /**
    * Sees each step of Raft in this node; of no use with another `consensus`.
    * @default nobody
@@ -155,7 +155,8 @@ const DURATIONS = ['loadMs', 'joinMs', 'quorumMs', 'unmetMs'] as const;
 export function resolveClusterOptions(options: ClusterOptions): ResolvedClusterOptions {
   refuseUnknownKeys('cluster', options, [...PARTS, ...Object.keys(clusterDefaults)]);
   const resolved = withDefaults(clusterDefaults, options);
-  refuseUnknownKeys('compaction', resolved.compaction, ['snapshotBytes', 'trailingEntries']);
+  refuseUnknownKeys('compaction', resolved.compaction,
+    ['snapshotBytes', 'snapshotEntries', 'trailingEntries']);
   requireText('id', resolved.id, 128);
   requireText('cluster', resolved.cluster, 128);
   requireText('address', resolved.address, 256);

@@ -70,6 +70,13 @@ it('commits while its snapshot waits for the disk', async () => {
   held[0]?.();
 });
 
+it('small entries lead to snapshots by their number', async () => {
+  const beforeSnapshot = vi.fn<() => Promise<void>>(async () => undefined);
+  const { member, pass } = await founded(['a'], { snapshotEntries: 10, beforeSnapshot });
+  for (let count = 0; count < 35; count += 1) await pass(member('a').propose(bytes('x')));
+  expect(beforeSnapshot).toHaveBeenCalledTimes(3);
+});
+
 it('its thread is free for timers while it hashes a large snapshot', async () => {
   const storage = memoryStorage();
   const replace = storage.replace.bind(storage);

@@ -101,6 +101,7 @@ export class RaftConsensus implements Consensus {
       store,
       witness: options.witness,
       snapshotBytes: options.snapshotBytes,
+      snapshotEntries: options.snapshotEntries,
       send: (message) => this.#links.send(message.to, message),
       apply: (entries) => this.#applyAll(entries),
       restore: (snapshot) => this.#restore(snapshot),

@@ -9,8 +9,9 @@ export interface RaftDriverParts {
   readonly node: RaftNode;
   readonly store: RaftStore;
   readonly witness: RaftWitness;
-  /** Of commands that are applied from snapshot to snapshot. */
+  /** Applied from snapshot to snapshot, whichever is reached first. */
   readonly snapshotBytes: number;
+  readonly snapshotEntries: number;
   send(message: RaftMessage): void;
   apply(entries: readonly Entry[]): void;
   restore(snapshot: Snapshot): void;
@@ -29,8 +30,9 @@ export class RaftDriver {
   /** A snapshot that is written beside the work. */
   #compacting: Promise<void> | undefined;
   #isStopped = false;
-  /** Of commands since the last snapshot. */
+  /** Since the last snapshot. */
   #appliedBytes = 0;
+  #appliedEntries = 0;
 
   constructor(parts: RaftDriverParts) {
     this.#parts = parts;
@@ -80,19 +82,22 @@ export class RaftDriver {
   }
 
   #finish(ready: Ready): void {
-    const { node, send, restore, snapshotBytes } = this.#parts;
+    const { node, send, restore, snapshotBytes, snapshotEntries } = this.#parts;
     ready.messages.forEach(send);
     if (ready.snapshot !== undefined) restore(ready.snapshot);
     node.advance();
     for (const entry of ready.committed) this.#appliedBytes += sizeOf(entry);
+    this.#appliedEntries += ready.committed.length;
+    const isDue = this.#appliedBytes >= snapshotBytes || this.#appliedEntries >= snapshotEntries;
     const last = ready.committed.at(-1);
-    if (last !== undefined && this.#appliedBytes >= snapshotBytes) this.#compact(last.index);
+    if (last !== undefined && isDue) this.#compact(last.index);
   }
 
   #compact(index: number): void {
     if (this.#compacting !== undefined) return;
     const { node, store, save } = this.#parts;
     this.#appliedBytes = 0;
+    this.#appliedEntries = 0;
     const snapshot = node.compact(index, save());
     if (snapshot === undefined) return;
     this.#compacting = store.compact(snapshot).then(() => {

@@ -52,10 +52,17 @@ export interface RaftOptions {
   readonly leaseMs?: number;
   /**
    * Bytes of commands from snapshot to snapshot. A snapshot has all that is retained, so that with
-   * less than `retainedBytesMax` more is written to snapshots than to the log.
-   * @default 16777216
+   * less than `retainedBytesMax` more is written to snapshots than to the log; with four times
+   * as much, a fifth of all (Ongaro's dissertation, section 5.1.2).
+   * @default 33554432
    */
   readonly snapshotBytes?: number;
+  /**
+   * So many entries lead to a snapshot too, however small they are: until then each takes memory,
+   * and time at a restart.
+   * @default 100000
+   */
+  readonly snapshotEntries?: number;
   /**
    * Awaited before a snapshot takes the place of the log on disk. A reader saves here what it has
    * made of commands that a restart may not yield any more. If it rejects, the member stops.
@@ -119,7 +126,8 @@ type Limits = Omit<
 export const raftDefaults: Readonly<Required<Limits>> = Object.freeze({
   tickMs: 50,
   leaseMs: 10_000,
-  snapshotBytes: 16 * 1_024 * 1_024,
+  snapshotBytes: 32 * 1_024 * 1_024,
+  snapshotEntries: 100_000,
   beforeSnapshot: async () => undefined,
   trailingEntries: raftNodeDefaults.trailingEntries,
   retainedMax: 65_536,
@@ -164,6 +172,7 @@ export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   // A lease lasts longer than it takes to find another leader.
   requireInteger('leaseMs', resolved.leaseMs, { min: 40 * tickMs, max: 2 ** 31 });
   requireInteger('snapshotBytes', resolved.snapshotBytes, { min: 1, max: 2 ** 31 });
+  requireInteger('snapshotEntries', resolved.snapshotEntries, { min: 1, max: 2 ** 31 });
   const max = 2 ** 32;
   requireInteger('retainedMax', resolved.retainedMax, { min: 1, max });
   requireInteger('commandBytesMax', commandBytesMax, { min: 1, max });

@@ -10,9 +10,7 @@
 import assert from 'node:assert/strict';
 import type { Log, Storage } from '@ganglion/runtime/contract';
 import type { Form } from '../binary.js';
-import {
-  ByteWriter, count, decode, encode, encodeView, listOf, optional, record,
-} from '../binary.js';
+import { count, decode, encodeView, listOf, optional, record } from '../binary.js';
 import { DistributionError } from '../errors.js';
 import { sealInSlices, unseal } from '../sealed.js';
 import type {
@@ -223,9 +221,8 @@ export class RaftStore {
     this.#nextLog = log;
     await this.#write(log, { hardState: this.#hardState, entries: this.#entries });
     await this.#beforeSnapshot?.();
-    const writer = new ByteWriter(this.#snapshot.data.length);
-    const contents = encode(fileForm, { log: generation, snapshot: this.#snapshot }, writer);
-    const file = await sealInSlices(contents, this.#pause);
+    const head = headOf({ log: generation, snapshot: this.#snapshot });
+    const file = await sealInSlices(head, this.#snapshot.data, this.#pause);
     await this.#storage.replace(`${this.#name}/snapshot`, file);
     const old = this.#log;
     this.#log = log;
@@ -245,6 +242,14 @@ export class RaftStore {
 
 function logName(name: string, generation: number): string {
   return `${name}/log-${generation}`;
+}
+
+/** All of `fileForm` but the snapshot's data, which come last, after their length. */
+function headOf({ log, snapshot }: SnapshotFile): Uint8Array {
+  const empty = { ...snapshot, data: new Uint8Array() };
+  const head = Buffer.from(encodeView(fileForm, { log, snapshot: empty }));
+  head.writeUInt32LE(snapshot.data.length, head.length - Uint32Array.BYTES_PER_ELEMENT);
+  return head;
 }
 
 function readFile(name: string, file: Uint8Array): SnapshotFile {

@@ -1,13 +1,17 @@
 /** A client of one member. What is proposed in one turn goes in one frame. */
+import assert from 'node:assert/strict';
 import { tcpTransport } from '@ganglion/runtime';
 import type { Connection } from '@ganglion/runtime/contract';
 import { COMMAND_BYTES, TICKET_BYTES } from './workload.js';
+
+const IN_FLIGHT_MAX = 1_024;
 
 /** See the file's header. */
 export class Client {
   #connection: Connection | undefined;
   #lastTicket = 0;
-  readonly #waiting = new Map<number, () => void>();
+  /** A ring by ticket. With a Map, a sixth of all garbage outlived a young collection. */
+  readonly #waiting = Array.from<(() => void) | undefined>({ length: IN_FLIGHT_MAX });
   #unsent = 0;
 
   static async connect(door: string): Promise<Client> {
@@ -22,7 +26,9 @@ export class Client {
   /** Resolves when the next command is committed. */
   propose(): Promise<void> {
     return new Promise((resolve) => {
-      this.#waiting.set(this.#lastTicket += 1, resolve);
+      const place = (this.#lastTicket += 1) % IN_FLIGHT_MAX;
+      if (this.#waiting[place] !== undefined) assert.fail('an earlier command has had no answer');
+      this.#waiting[place] = resolve;
       if ((this.#unsent += 1) === 1) process.nextTick(() => this.#flush());
     });
   }
@@ -44,9 +50,10 @@ export class Client {
   #take(frame: Uint8Array): void {
     const view = new DataView(frame.buffer, frame.byteOffset, frame.length);
     for (let at = 0; at < frame.length; at += TICKET_BYTES) {
-      const ticket = view.getUint32(at);
-      this.#waiting.get(ticket)?.();
-      this.#waiting.delete(ticket);
+      const place = view.getUint32(at) % IN_FLIGHT_MAX;
+      const resolve = this.#waiting[place] ?? assert.fail('an answer to no command');
+      this.#waiting[place] = undefined;
+      resolve();
     }
   }
 }

@@ -146,7 +146,8 @@ it('REGISTRY-LOG-2: the log of a burst is kept until the registry is on disk', a
   const machines = new ClusterMachines({ bootstrap: true });
   const storage = memoryStorage();
   const [replace, openLog] = [storage.replace.bind(storage), storage.openLog.bind(storage)];
-  const { consensus } = await machines.pass(machines.join('a', { storage }));
+  const compaction = { snapshotBytes: 2 ** 24 };
+  const { consensus } = await machines.pass(machines.join('a', { storage, compaction }));
   storage.openLog = (name) => machines.time.timers.sleep(1).then(() => openLog(name));
   storage.replace = async (name, bytes) => {
     if (name === 'cluster/registry') await machines.time.timers.sleep(1_000);

@@ -39,6 +39,7 @@ void storeTile(float* to, int64_t stride) {
 // It touches nothing but `tiles`, so sanitizers would only slow it down.
 template <int kSums, int kA, int kB>
 __attribute__((no_sanitize("address", "undefined"))) void multiplyTiles() {
+  static_assert(((kSums | kA | kB) & ~7) == 0, "there are eight tiles");
   uint32_t a[16][16], b[16][16];
   memcpy(a, tiles[kA], sizeof a);
   memcpy(b, tiles[kB], sizeof b);

@@ -71,6 +71,7 @@ it('commits while its snapshot waits for the disk', async () => {
 });
 
 it('small entries lead to snapshots by their number', async () => {
+  await expect(founded(['a'], { snapshotEntries: 0 })).rejects.toThrow('snapshotEntries is 0');
   const beforeSnapshot = vi.fn<() => Promise<void>>(async () => undefined);
   const { member, pass } = await founded(['a'], { snapshotEntries: 10, beforeSnapshot });
   for (let count = 0; count < 35; count += 1) await pass(member('a').propose(bytes('x')));

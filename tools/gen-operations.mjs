@@ -31,6 +31,7 @@ function measure(kernels) {
   const errors = {
     profile,
     operations: kit.operationErrors(backend),
+    composed: kit.composedErrors(backend),
     functions: kit.functionErrors(backend),
   };
   backend.close();
@@ -66,6 +67,13 @@ and the oracle's number, so that sums near 0 count as what they were made of. A 
 is a chain of k rounded steps: what it is off by grows with k, here up to 4,800.
 
 ${table('operation', 'operations')}
+
+## Operations that are made of others
+
+With numbers in [−8, 8), against loops that do not know how they are recorded. Units as above: far
+to the left \`gelu\` is the small difference of 1 and \`erf\`, and few of its own digits are right.
+
+${table('operation', 'composed')}
 
 ## Functions of elements
 

@@ -1,5 +1,6 @@
 import { checkArgument } from './argument-check.js';
 import { GpuError } from './errors.js';
+import { checkF32 } from './operand-check.js';
 import type { OperationDefinition } from './operation.js';
 import type { RuleContext } from './rule-operands.js';
 import { rowEdges } from './samples.js';
@@ -66,6 +67,7 @@ function backwardOf(
     const gradient = gradients[index];
     if (gradient === undefined || !active.has(id)) return;
     checkArgument(`${name}: the gradient by input ${index}`, gradient, 'a tensor');
+    checkF32(`${name}: the gradient by input ${index}`, gradient);
     const perShard = [edges.length - 1, ...shape];
     const needed = isOfBatch(id) ? shape : perShard;
     const isOneShard = edges.length === 2 && [shape, perShard].some((either) =>

@@ -91,18 +91,21 @@ test('rates, seeds, streams and draws that are none are refused by name', () => 
   expect(drop({ rate: 0, seed: -1 })).toThrow('uniform: seed -1 is no integer from 0');
   expect(drop({ rate: 0, seed: 0, stream: 2 ** 32 })).toThrow('uniform: stream 4294967296');
   expect(() => dropout(tape, a, a, { rate: 0, seed: 0 })).toThrow(
-    'uniform: draws is (2, 3), needed is (batch, 2)',
+    'dropout: a is (2, 3) and draws is (2, 3): draws has a row of two numbers',
   );
+  expect(() => tape.uniform(a, [], { seed: 0 })).toThrow('draws is (2, 3), needed is (batch, 2)');
   const floats = tape.input([2, 2]);
-  expect(() => dropout(tape, a, floats, { rate: 0, seed: 0 })).toThrow('draws is f32, needed');
+  expect(() => dropout(tape, a, floats, { rate: 0, seed: 0 }))
+    .toThrow('dropout: a is (2, 3) and draws is (2, 2): a number of draws is f32, needed');
+  expect(() => tape.uniform(floats, [], { seed: 0 })).toThrow('draws is f32, needed');
   const longer = tape.input([3, 2], 'i32');
   expect(() => dropout(tape, a, longer, { rate: 0, seed: 0 }))
-    .toThrow('draws has a row for each index');
+    .toThrow('draws has a row of two numbers for each index');
 });
 
 test.each([[[3, 6], 1], [[1, 6], 3], [[], 2]])('%j with %i draws is refused', (shape, rows) => {
   const tape = createTape();
   const [a, draws] = [tape.input(shape), tape.input([rows, 2], 'i32')];
   expect(() => dropout(tape, a, draws, { rate: 0.5, seed: 1 })).toThrow(`dropout: a is ` +
-    `(${shape.join(', ')}) and draws is (${rows}, 2): draws has a row for each index of the first`);
+    `(${shape.join(', ')}) and draws is (${rows}, 2): draws has a row of two numbers for each`);
 });

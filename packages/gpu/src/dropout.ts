@@ -1,8 +1,8 @@
 import { checkOperands } from './argument-check.js';
 import { GpuError } from './errors.js';
 import { element, expression } from './expression.js';
-import { checkF32, checkOptions, mismatch } from './operand-check.js';
-import { formatShape } from './shape.js';
+import { checkDtype, checkF32, checkOptions, mismatch } from './operand-check.js';
+import { formatShape, sameShape } from './shape.js';
 import type { Tape, Tensor, UniformOptions } from './tensor.js';
 import { reshape } from './views.js';
 
@@ -21,10 +21,11 @@ export function dropout(tape: Tape, a: Tensor, draws: Tensor, options: DropoutOp
   checkOptions('dropout', options, ['rate', 'seed', 'stream']);
   checkF32('dropout', a);
   const rate = dropoutRate(options.rate);
-  if ((a.shape[0] ?? 1) !== draws.shape[0]) {
-    mismatch(`dropout: a is ${formatShape(a.shape)} and draws is ${formatShape(draws.shape)}: ` +
-      'draws has a row for each index of the first axis');
+  const given = `dropout: a is ${formatShape(a.shape)} and draws is ${formatShape(draws.shape)}`;
+  if (!sameShape(draws.shape, [a.shape[0] ?? 1, 2])) {
+    mismatch(`${given}: draws has a row of two numbers for each index of the first axis`);
   }
+  checkDtype(`${given}: a number of draws`, draws.dtype, 'i32');
   const { seed, stream } = options;
   const drawn = tape.uniform(draws, a.shape.slice(1), { seed, stream });
   const chances = a.shape.length === 0 ? reshape(tape, drawn, [], 'all') : drawn;

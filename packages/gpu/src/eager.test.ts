@@ -335,6 +335,8 @@ describe('refusals', () => {
           'stays with the Eager that made it, whose read(…) gives its numbers',
       }),
     );
+    expect(() => eager.run([foreign], (t, a) => t.reduce(t.part(a, 0, [6]), 'sum')))
+      .toThrow('reduce on cpu was given (2, 3) of another Eager');
     expect(() => eager.read(foreign)).toThrow('read on cpu was given (2, 3) of another Eager');
     expect(() => eager.free(foreign)).toThrow('free on cpu was given (2, 3) of another Eager');
     expect(eager.live).toBe(1);

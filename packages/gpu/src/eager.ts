@@ -149,7 +149,8 @@ class EagerTensors implements Eager {
     checkGiven(program, symbols.length);
     const foreign = symbols.find((_, index) => !this.#made.has(inputs[index] as EagerTensor));
     if (foreign !== undefined) {
-      const reader = program.ops.find((op) => operandsOf(op).reads.includes(foreign.id));
+      const isOfIt = (id: number): boolean => (program.values[id]?.part?.of ?? id) === foreign.id;
+      const reader = program.ops.find((op) => operandsOf(op).reads.some(isOfIt));
       this.#checkOwn(reader?.kind ?? 'run', inputs);
     }
     // Only now, as `record` may have freed one.

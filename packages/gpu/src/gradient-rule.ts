@@ -67,6 +67,8 @@ export class Rule {
         return;
       case 'gather':
         return this.#toTable(op, upstream);
+      case 'shardScatter':
+        return this.#scatter(op, upstream);
       case 'cast':
         return this.#cast(op, upstream);
       case 'view':
@@ -229,6 +231,15 @@ export class Rule {
       const [count = 0] = tensorOf(op.table).shape;
       return tape.shardScatter(upstream, tensorOf(op.indices), { count, edges });
     });
+  }
+
+  /** Each row has the gradient of the sum that it went to. */
+  #scatter(op: Op & { kind: 'shardScatter' }, upstream: Tensor): void {
+    const { tape, tensorOf } = this.#context;
+    if (op.edges.length > 2) notSupported(op.kind, 'gradients of gradients');
+    this.#of.refuseShards('sums of samples');
+    const table = this.#of.part(upstream, this.#of.out.shape.slice(1));
+    this.#of.toRows(op.gradient, () => tape.gather(table, tensorOf(op.indices)));
   }
 
   /**

@@ -36,6 +36,7 @@ export {
   additionsToRoot, additionsWithin, MAX_SHARDS, shardEdges, shardsOfWorker, subtreesOf,
 } from './reduction-tree.js';
 export type { TreeAddition, TreeNode } from './reduction-tree.js';
+export { scatter, type ScatterOptions } from './scatter.js';
 export { recordSegment } from './segment.js';
 export type { ParameterNumbers } from './segment-replay.js';
 export type { Segment, SegmentBuilder, SegmentParameter, SegmentRecording } from './segment.js';

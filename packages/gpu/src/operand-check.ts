@@ -77,9 +77,9 @@ export function joinedShape(what: string, a: Shape, b: Shape, axis: number): Sha
 /** Numbers of a head of `attention`. */
 export function headSize(where: string, qkv: Shape, heads: number): number {
   const size = (qkv.at(-1) ?? 0) / 3 / heads;
-  if (qkv.length === 3 && Number.isSafeInteger(size) && heads >= 1) return size;
+  if (qkv.length === 3 && [size, heads].every(Number.isSafeInteger) && heads >= 1) return size;
   return mismatch(`${where}: qkv is ${formatShape(qkv)} and heads ${heads}, needed is (batch, ` +
-    'tokens, 3 · heads · n) and a head or more');
+    'tokens, 3 · heads · n) and one whole head or more');
 }
 
 /** Of what is added to the scores (batch, heads, tokens, tokens) of `attention`. */

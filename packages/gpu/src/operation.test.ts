@@ -111,13 +111,17 @@ function wrong(name: string, backward: OperationDefinition['backward']): Operati
 }
 
 describe('refusals', () => {
-  test('gradients of the wrong number or shape, by name', () => {
+  test('gradients of the wrong number, shape or dtype, by name', () => {
     expect(() => gradients(builtIn[0], wrong('none', () => []))).toThrow(
       'none: 0 gradients of 1 inputs',
     );
     const flat = wrong('flat', (tape, { upstream }) => [tape.part(upstream, 0, [6, 12])]);
     expect(() => gradients(builtIn[0], flat)).toThrow(
       'flat: the gradient by input 0 is (6, 12), needed is (6, 3, 4)',
+    );
+    const rounded = wrong('rounded', (tape, { upstream }) => [tape.cast(upstream, 'i32')]);
+    expect(() => gradients(builtIn[0], rounded)).toThrow(
+      'rounded: the gradient by input 0: the tensor (6, 3, 4) is i32, needed is f32',
     );
     const whole = defineOperation({
       name: 'whole',

@@ -29,6 +29,12 @@ test.each<[string, Shape, Shape, (tape: Tape, a: Tensor, b: Tensor) => unknown]>
   }
 });
 
+test('a part of a head is refused by attention', () => {
+  const t = createTape();
+  expect(() => t.attention(t.input([1, 4, 9]), { heads: 1.5 }))
+    .toThrow('attention: qkv is (1, 4, 9) and heads 1.5');
+});
+
 test('relu names itself, not the map that it is', () => {
   const t = createTape();
   expect(() => t.relu(t.input([2], 'u8'))).toThrow('relu: the tensor (2) is u8, needed is f32');

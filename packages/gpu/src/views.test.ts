@@ -77,6 +77,8 @@ test.each<[string, Build, readonly number[], readonly number[]]>([
   expect(run(build)).toEqual({ shape, elements });
 });
 
+const RANGE = 'they are integers, 0 ≤ from ≤ to ≤ 2, and the step is 1 or more';
+
 test.each<[string, Build, string]>([
   [
     'an axis named twice', (tape, a) => transpose(tape, a, [1, 1]),
@@ -93,11 +95,11 @@ test.each<[string, Build, string]>([
   ],
   [
     'an index past the end', (tape, a) => slice(tape, a, { axis: 1, from: 1, to: 3 }),
-    'slice of (2, 2, 3): indices from 1 to 3 by 1 of axis 1',
+    `slice of (2, 2, 3): indices from 1 to 3 by 1 of axis 1; ${RANGE}`,
   ],
   [
     'a step of 0', (tape, a) => slice(tape, a, { axis: 1, from: 0, to: 1, step: 0 }),
-    'slice of (2, 2, 3): indices from 0 to 1 by 0 of axis 1',
+    `slice of (2, 2, 3): indices from 0 to 1 by 0 of axis 1; ${RANGE}`,
   ],
   [
     'an axis that is not there', (tape, a) => slice(tape, a, { axis: 3, from: 0, to: 1 }),
@@ -109,7 +111,7 @@ test.each<[string, Build, string]>([
   ],
   [
     'a negative margin', (tape, a) => pad(tape, a, [{ axis: 2, before: -1, after: 0 }]),
-    'pad of (2, 2, 3): -1 before and 0 after axis 2',
+    'pad of (2, 2, 3): -1 before and 0 after axis 2; they are integers from 0',
   ],
   [
     'other sizes side by side',
@@ -126,7 +128,7 @@ test.each<[string, Build, string]>([
   ],
   [
     'a negative margin of axis 0', (tape, a) => pad(tape, a, [{ axis: 0, before: -1, after: 0 }]),
-    'pad of (2, 2, 3): -1 before and 0 after axis 0',
+    'pad of (2, 2, 3): -1 before and 0 after axis 0; they are integers from 0',
   ],
   [
     'two along an axis from the end', (tape, a) => concat(tape, [a, a], -1),

@@ -100,7 +100,7 @@ export function slice(tape: Pick<Tape, 'view'>, a: Tensor, options: SliceOptions
     from >= 0 && to >= from && to <= size && step >= 1;
   if (!isRange) {
     fail(`slice of ${formatShape(a.shape)}: indices from ${from} to ${to} by ${step} of axis ` +
-      `${axis}`);
+      `${axis}; they are integers, 0 ≤ from ≤ to ≤ ${size}, and the step is 1 or more`);
   }
   const first = axis === 0 ? 0 : 1;
   const strides = stridesOf(a.shape);
@@ -136,7 +136,8 @@ export function pad(
   for (const { axis, before, after } of margins) {
     sizeOf('pad', a, axis);
     if (![before, after].every((count) => Number.isSafeInteger(count) && count >= 0)) {
-      fail(`pad of ${formatShape(a.shape)}: ${before} before and ${after} after axis ${axis}`);
+      fail(`pad of ${formatShape(a.shape)}: ${before} before and ${after} after axis ${axis}; ` +
+        'they are integers from 0');
     }
   }
   if (new Set(margins.map(({ axis }) => axis)).size < margins.length) {

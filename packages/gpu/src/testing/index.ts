@@ -16,7 +16,7 @@ export { failingDevice } from './failing-device.js';
 export type { DeviceFailure, FailingCall } from './failing-device.js';
 export { operationCases } from './operation-cases.js';
 export type { Filling, OperationCase } from './operation-cases.js';
-export { functionErrors, operationErrors } from './operation-errors.js';
+export { composedErrors, functionErrors, operationErrors } from './operation-errors.js';
 export type { OperationError } from './operation-errors.js';
 export { runOracle } from './oracle/oracle.js';
 export type { OracleValues } from './oracle/values.js';

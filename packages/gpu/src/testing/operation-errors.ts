@@ -1,5 +1,10 @@
 import type { Backend, ElementFunction, Op, Program } from '../contract.js';
 import { FUNCTION_ARITY } from '../expression.js';
+import { fuseMaps } from '../fuse-maps.js';
+import { elementCount } from '../shape.js';
+import { createTape } from '../tape.js';
+import { CLASSES, composedCases } from './composed-cases.js';
+import { Draws } from './draws.js';
 import { operationCases } from './operation-cases.js';
 import { caseInputs } from './operation-conformance.js';
 import { runOracle } from './oracle/oracle.js';
@@ -12,7 +17,7 @@ import { runOnce } from './subject.js';
 
 /** The largest distance that was met, for one operation or one function of elements. */
 export interface OperationError {
-  readonly name: Op['kind'] | ElementFunction;
+  readonly name: string;
   /** Numbers that were compared. */
   readonly numbers: number;
   /** In units in the last place: of an operation, of the larger of 1 and the oracle's number. */
@@ -27,7 +32,7 @@ export function operationErrors(backend: Backend): readonly OperationError[] {
     const [name] = new Set(program.ops.map(({ kind }) => kind));
     if (name === undefined) return;
     const inputs = caseInputs({ ...operationCase, filling: 'real' }, seed);
-    const compared = compareAll(backend, program, inputs, (y) => Math.max(1, Math.abs(y)));
+    const compared = compareAll(backend, program, inputs, atLeastOne);
     const { numbers = 0, largest = 0 } = errors.get(name) ?? {};
     errors.set(name, {
       name,
@@ -37,6 +42,25 @@ export function operationErrors(backend: Backend): readonly OperationError[] {
   });
   return [...errors.values()];
 }
+
+/** Operations that are recorded as several others, with numbers in [−8, 8). */
+export function composedErrors(backend: Backend): readonly OperationError[] {
+  return composedCases.map(({ name, a: shape, labels: labelShape = [0], ...one }, seed) => {
+    const draws = new Draws(seed);
+    const a = Float64Array.from({ length: elementCount(shape) }, () =>
+      Math.fround(16 * draws.unit() - 8));
+    const labels = Float64Array.from({ length: elementCount(labelShape) }, () =>
+      draws.below(CLASSES));
+    const tape = createTape();
+    const given = [tape.input(shape), tape.input(labelShape, 'i32')] as const;
+    const { id } = tape.output(one.record(tape, ...given));
+    const inputs = new Map([[given[0].id, a], [given[1].id, labels]]);
+    const oracle = new Map([[id, one.expected(a, labels)]]);
+    return { name, ...compareAll(backend, fuseMaps(tape.program()), inputs, atLeastOne, oracle) };
+  });
+}
+
+const atLeastOne = (y: number): number => Math.max(1, Math.abs(y));
 
 const POINTS = 40_000;
 /** From where to where each function of one number is sampled; the others are exactly rounded. */
@@ -88,8 +112,8 @@ function compareAll(
   program: Program,
   inputs: ReadonlyMap<number, ArrayLike<number>>,
   size: (oracle: number) => number,
+  oracle: ReadonlyMap<number, ArrayLike<number>> = runOracle(program, inputs),
 ): { readonly numbers: number; readonly largest: number } {
-  const oracle = runOracle(program, inputs);
   let numbers = 0;
   let largest = 0;
   for (const [id, found] of runOnce(backend, program, inputs)) {

@@ -25,7 +25,7 @@ const FUNCTIONS: Readonly<Record<ElementFunction, (...of: number[]) => number>> 
 };
 
 /** Maclaurin's series below 3, the continued fraction of the complement above. */
-function errorFunction(x: number): number {
+export function errorFunction(x: number): number {
   const size = Math.abs(x);
   if (size < 3) {
     let [term, sum] = [x, x];

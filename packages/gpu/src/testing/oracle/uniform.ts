@@ -10,13 +10,20 @@ export function uniform(program: Program, op: Op & { kind: 'uniform' }, read: Re
   const draws = read(op.draws);
   const [rows = 0] = shapeOf(program, op.out);
   const n = rows === 0 ? 0 : countOf(program, op.out) / rows;
-  return Float64Array.from({ length: rows * n }, (_, index) => {
-    const row = Math.floor(index / n);
-    const e = index % n;
-    const counter = [at(draws, 2 * row), at(draws, 2 * row + 1), op.stream, Math.floor(e / 4)];
-    const word = philox(counter.map((x) => BigInt.asUintN(32, BigInt(x))), BigInt(op.seed))[e % 4];
-    return Number((word ?? 0n) >> 8n) / 2 ** 24;
-  });
+  return Float64Array.from({ length: rows * n }, (_, index) =>
+    drawn(op, draws, Math.floor(index / n), index % n));
+}
+
+/** The number of element `e` of a row. */
+export function drawn(
+  { seed, stream }: Readonly<Record<'seed' | 'stream', number>>,
+  draws: Float64Array,
+  row: number,
+  e: number,
+): number {
+  const counter = [at(draws, 2 * row), at(draws, 2 * row + 1), stream, Math.floor(e / 4)];
+  const word = philox(counter.map((x) => BigInt.asUintN(32, BigInt(x))), BigInt(seed))[e % 4];
+  return Number((word ?? 0n) >> 8n) / 2 ** 24;
 }
 
 function philox(counter: readonly bigint[], seed: bigint): readonly bigint[] {

@@ -21,8 +21,7 @@ import type {
   TreeChange,
 } from '../protocol.js';
 import type { SystemEvent } from '../contract/system.js';
-import { Exchange } from '../remote/exchange.js';
-import type { ExchangeParts } from '../remote/exchange-parts.js';
+import type { ClusterPlace, Exchange } from '../remote/exchange.js';
 import { drainInbox } from '../reply.js';
 import { Sleeper } from '../sleeper.js';
 import { nextId, placeActor } from '../spawn.js';
@@ -55,8 +54,7 @@ export interface ControlParts {
   readonly threads: Threads;
   readonly workerEntry: URL;
   readonly post: (message: FromControl) => void;
-  /** The system's place in a cluster, if it has one. */
-  readonly place?: Pick<ExchangeParts, 'seat' | 'root'> | undefined;
+  readonly place?: ClusterPlace | undefined;
   readonly poller?: Poller | undefined;
 }
 
@@ -264,7 +262,7 @@ export class Control implements SupervisedActors {
     this.#requests.tell(change);
   }
 
-  #exchangeAt(place: Pick<ExchangeParts, 'seat' | 'root'>): Exchange {
+  #exchangeAt({ Exchange, ...place }: ClusterPlace): Exchange {
     const thread = this.#thread;
     const { system } = thread.memory.region.plan.sections;
     Atomics.store(thread.words, system.word + SystemBlock.word.node, place.seat.number);

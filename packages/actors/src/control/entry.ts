@@ -8,11 +8,11 @@ import { SystemMemory } from '../memory.js';
 import { CONTROL_THREAD } from '../phases.js';
 import { Poller } from '../poller.js';
 import type { ControlData, FromControl, ToControl } from '../protocol.js';
+import type { ClusterPlace } from '../remote/exchange.js';
 import { postReports } from '../remote/known-nodes.js';
 import { RunQueue } from '../run-queue.js';
 import { ActorThread } from '../thread.js';
 import { Control } from './control.js';
-import type { ControlParts } from './control.js';
 
 const own = ownThread();
 const data = own.data as ControlData;
@@ -23,14 +23,15 @@ const memory = new SystemMemory(data.sizes, data.shared);
 const post = (message: FromControl): void => own.post(message);
 const named = data.outside.cluster;
 
-async function takePlace(): Promise<ControlParts['place']> {
+async function takePlace(): Promise<ClusterPlace | undefined> {
   if (named === undefined) return undefined;
-  const { create } = await clusters.import(named);
+  const [{ create }, { Exchange }] =
+    await Promise.all([clusters.import(named), import('../remote/exchange.js')]);
   const seat = await create({
     clock, timers, random: random.fork('cluster'), data: data.clusterData,
     emit: (event) => post({ kind: 'event', event }),
   });
-  return { seat, root: seat.root ?? new URL('.', named.module).href };
+  return { seat, root: seat.root ?? new URL('.', named.module).href, Exchange };
 }
 
 try {

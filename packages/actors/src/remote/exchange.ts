@@ -50,6 +50,11 @@ import { Watches } from './watches.js';
 const { word, plain } = ActorBlock;
 const NOBODY: IdWords = Object.freeze({ low: 0, high: 0 });
 
+/** A system's place in a cluster. One that has none does not import `Exchange` (decision 0046). */
+export interface ClusterPlace extends Pick<ExchangeParts, 'seat' | 'root'> {
+  readonly Exchange: typeof Exchange;
+}
+
 /** See the file's header. */
 export class Exchange {
   readonly #parts: ExchangeParts;

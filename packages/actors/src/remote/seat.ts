@@ -1,5 +1,4 @@
 /** A node of `joinCluster` as the seat of an actor system. */
-import { links } from '@ganglion/distribution';
 import type { Cluster, ClusterEvent, Lease, Links } from '@ganglion/distribution';
 import type { Timer } from '@ganglion/runtime/contract';
 import type {
@@ -40,6 +39,8 @@ class MemberSeat implements ClusterSeat {
       const text = `frameBytesMax is ${transport.frameBytesMax}; actors need ${FRAME_BYTES_MIN}`;
       throw new ActorsError('ACTORS_OPTION_INVALID', text);
     }
+    // Every thread that has a behaviour imports this module (decision 0046).
+    const { links } = await import('@ganglion/distribution');
     const opened = await links({
       id: node,
       boot: start,

@@ -4,11 +4,12 @@
  */
 import type { Threads } from '@ganglion/runtime/contract';
 import { Control } from '../control/control.js';
-import type { ControlParts } from '../control/control.js';
 import { ActorsError } from '../errors.js';
 import { SystemBlock } from '../layouts.js';
 import { actorSystemDefaults, schedulingDefaults } from '../options.js';
 import type { FromControl, ToControl } from '../protocol.js';
+import { Exchange } from '../remote/exchange.js';
+import type { ClusterPlace } from '../remote/exchange.js';
 import { Sleeper } from '../sleeper.js';
 import type { ActorThread } from '../thread.js';
 import type { SystemEvent } from '../contract/system.js';
@@ -24,7 +25,7 @@ export interface SteppedControlParts {
   readonly onEvent: (event: SystemEvent) => void;
   /** A message is in the port, in either direction. */
   readonly onPost: () => void;
-  readonly place: ControlParts['place'];
+  readonly place: Omit<ClusterPlace, 'Exchange'> | undefined;
   /** With them it starts workers, and has successors started. */
   readonly threads?: Threads | undefined;
 }
@@ -76,7 +77,7 @@ export class SteppedControl {
         this.#toMain.push(structuredClone(message));
         onPost();
       },
-      place,
+      place: place && { ...place, Exchange },
     });
     if (threads !== undefined) this.#control.startWorkers();
     this.ends = [

@@ -22,7 +22,6 @@ import type { ActorSystem, Checks, SystemEvent } from '../contract/system.js';
 import type { ActorTracer } from '../contract/tracing.js';
 import type { SupervisionTree } from '../contract/tree.js';
 import { indexOfId } from '../actor-id.js';
-import type { ControlParts } from '../control/control.js';
 import { ActorsError } from '../errors.js';
 import type { ExitListener } from '../exit-event.js';
 import { GuardedQueue } from '../guarded-queue.js';
@@ -50,6 +49,7 @@ import { Scheduler } from '../worker/scheduler.js';
 import { workerOf, workerThread } from '../worker-threads.js';
 import type { SteppedEnd } from './end.js';
 import { SteppedControl } from './stepped-control.js';
+import type { SteppedControlParts } from './stepped-control.js';
 import { SteppedWorker } from './stepped-worker.js';
 
 /** Sizes of a stepped system. */
@@ -72,9 +72,9 @@ export type SteppedOptions = Partial<Omit<MemorySizes, 'node'> & Scheduling> & {
   /** Called whenever a thread that slept would be woken. @default nobody is told */
   readonly onWake?: () => void;
   /** Its place in a cluster. @default none */
-  readonly place?: ControlParts['place'];
+  readonly place?: SteppedControlParts['place'];
   /** Of workers that a test has in the place of `workers`, and that may be lost. @default none */
-  readonly threads?: ControlParts['threads'];
+  readonly threads?: SteppedControlParts['threads'];
 };
 
 /** Sizes unless given. */

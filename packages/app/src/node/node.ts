@@ -2,8 +2,6 @@ import { createActorSystem } from '@ganglion/actors';
 import type { ActorSystem, ActorSystemComponents } from '@ganglion/actors';
 
 import type { NodeOptions } from './options.js';
-import { placeOf } from './options.js';
-import { place } from './place.js';
 
 /**
  * An actor system that is a node of a cluster; resolves when it is a member. `stop` ends its
@@ -16,6 +14,9 @@ export async function createNode(
   options: NodeOptions,
   components: ActorSystemComponents = {},
 ): Promise<ActorSystem> {
+  // Every worker of a run imports this module, and needs no cluster (decision 0046).
+  const { placeOf } = await import('./options.js');
+  const { place } = await import('./place.js');
   const clusterData = placeOf(options);
   return createActorSystem({ ...options.system, clusterData }, { cluster: place, ...components });
 }

@@ -1,253 +1,35 @@
-/**
- * Transport over WebSockets: one binary message is one frame. The port is bound by a plain HTTP
- * server, which answers everything but an upgrade with 426.
- *
- * Invariant: the socket's one `close` event is the only caller of `onClose`.
- */
-import { createServer } from 'node:http';
-import type { ClientRequest } from 'node:http';
-import type { Duplex } from 'node:stream';
-
-import { WebSocket, WebSocketServer } from 'ws';
-
-import type { Connection, ConnectionHandler, Listener, Transport } from '../contract.js';
+/** Transport over WebSockets. Their code is imported at the first use (decision 0046). */
+import type { Transport } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import { parseHostPort } from './addresses.js';
 import type { Place } from './addresses.js';
 import { resolveSecuredTransportOptions } from './options.js';
-import type { ResolvedOptions, SecuredTransportOptions } from './options.js';
-import {
-  connectionClosed, connectionLost, connectionRefused, frameArrivedTooLarge, frameRefusedTooLarge,
-  notInTime, requireRoom,
-} from './refusals.js';
-import { SocketListener } from './socket-listener.js';
-import { endTurnIfLong } from './turns.js';
-
-type Accept = (connection: Connection) => ConnectionHandler;
-
-/** RFC 6455 section 7.4.1. */
-const CLOSE = Object.freeze({ normal: 1_000, unsupported: 1_003, none: 1_005, tooLarge: 1_009 });
-
-/** What Node takes to keep a frame that waits, besides its bytes: 318 as measured on Node 20. */
-const WAITING_FRAME_BYTES = 320;
-/** So many may wait however low `bufferedBytesMax` is. */
-const WAITING_FRAMES_MIN = 16_384;
-const BINARY = Object.freeze({ binary: true });
-
-/** Tells when a close begins: ws calls `close` itself for a peer that closes or breaks a rule. */
-class TellingSocket extends WebSocket {
-  onClosing: (() => void) | undefined;
-
-  override close(code?: number, data?: string | Buffer): void {
-    if (this.readyState === WebSocket.OPEN) this.onClosing?.();
-    super.close(code, data);
-  }
-}
-
-function errorCode(error: Error | undefined): string {
-  return (error as NodeJS.ErrnoException | undefined)?.code ?? '';
-}
-
-class WsConnection implements Connection {
-  readonly remote: string;
-  readonly #socket: WebSocket;
-  readonly #options: ResolvedOptions;
-  /** What the WebSocket writes to. */
-  readonly #stream: () => Duplex | null | undefined;
-  /** Frames that wait behind another. */
-  #waiting = 0;
-  readonly #written = (): void => void (this.#waiting -= 1);
-  #isClosing = false;
-  #error: Error | undefined;
-
-  constructor(
-    socket: TellingSocket,
-    stream: () => Duplex | null | undefined,
-    remote: string,
-    options: ResolvedOptions,
-  ) {
-    this.#socket = socket;
-    this.#stream = stream;
-    this.remote = remote;
-    this.#options = options;
-    socket.onClosing = () => this.#expire();
-    socket.on('error', (error) => {
-      this.#error ??= error;
-    });
-  }
-
-  get bufferedBytes(): number {
-    return this.#socket.bufferedAmount;
-  }
-
-  attach(handler: ConnectionHandler): void {
-    this.#socket.on('message', (data: Buffer, isBinary: boolean) => {
-      if (this.#error !== undefined) return;
-      if (isBinary) {
-        handler.onFrame(new Uint8Array(data.buffer, data.byteOffset, data.byteLength));
-        return;
-      }
-      const message = `${this.remote} sent a text message, frames are binary`;
-      this.#error = new RuntimeError('RUNTIME_FRAME_MALFORMED', message);
-      this.#socket.close(CLOSE.unsupported);
-    });
-    // Around the listener of ws, which tells of all messages of a read.
-    let sinceMs = 0;
-    this.#stream()?.prependListener('data', () => void (sinceMs = performance.now()))
-      .on('data', () => endTurnIfLong(this.#socket, sinceMs));
-    this.#socket.on('close', (code: number) => handler.onClose(this.#cause(code)));
-  }
-
-  send(frame: Uint8Array): void {
-    if (this.#isClosing || this.#socket.readyState !== WebSocket.OPEN) {
-      throw connectionClosed(this.remote);
-    }
-    const { bufferedBytes } = this;
-    requireRoom(frame, bufferedBytes, this.#options);
-    if (bufferedBytes === 0) return this.#socket.send(frame, BINARY);
-    const kept = Math.floor(this.#options.bufferedBytesMax / WAITING_FRAME_BYTES);
-    if (this.#waiting >= Math.max(kept, WAITING_FRAMES_MIN)) {
-      const message = `${this.#waiting} frames wait for the peer, which is the limit`;
-      throw new RuntimeError('RUNTIME_SEND_BUFFER_FULL', message);
-    }
-    this.#waiting += 1;
-    this.#socket.send(frame, BINARY, this.#written);
-  }
-
-  close(): void {
-    if (this.#isClosing) return;
-    this.#isClosing = true;
-    if (this.#socket.readyState === WebSocket.CLOSED) return;
-    // A peer that has ended its half without a close has begun none.
-    if (this.#socket.readyState === WebSocket.CLOSING) this.#expire();
-    this.#socket.close(CLOSE.normal);
-  }
-
-  /**
-   * Before the timer of ws, which gives no error: Node would make one for each write that waits,
-   * and hold up the thread for seconds.
-   */
-  #expire(): void {
-    const expire = (): void => void this.#stream()?.destroy(connectionClosed(this.remote));
-    const timer = setTimeout(expire, this.#options.closeTimeoutMs);
-    this.#socket.once('close', () => clearTimeout(timer));
-  }
-
-  #cause(code: number): Error | undefined {
-    if (this.#isClosing) return undefined;
-    const error = this.#error;
-    if (error instanceof RuntimeError) return error;
-    if (errorCode(error) === 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH') {
-      return frameArrivedTooLarge(this.remote, this.#options.frameBytesMax);
-    }
-    if (errorCode(error).startsWith('WS_ERR_')) {
-      const message = `${this.remote} broke the protocol: ${error?.message ?? ''}`;
-      return new RuntimeError('RUNTIME_FRAME_MALFORMED', message, { cause: error });
-    }
-    if (code === CLOSE.normal || code === CLOSE.none) return undefined;
-    if (code === CLOSE.tooLarge) return frameRefusedTooLarge(this.remote);
-    const why = error?.message ?? `closed with code ${code}`;
-    return connectionLost(this.remote, why, error);
-  }
-}
-
-class WsTransport implements Transport {
-  readonly name = 'ws';
-  readonly #options: ResolvedOptions;
-
-  constructor(options: ResolvedOptions) {
-    this.#options = options;
-  }
-
-  get frameBytesMax(): number {
-    return this.#options.frameBytesMax;
-  }
-
-  #parse(address: string): Place {
-    const place = parseHostPort(address, this.#options.security === undefined ? 'ws' : 'wss');
-    if (URL.canParse(address)) return place;
-    throw new RuntimeError('RUNTIME_TRANSPORT_ADDRESS', `${address} names no host`);
-  }
-
-  /** Of both ends; `closeTimeout` is known to ws and not to its types. */
-  #socketOptions(): { perMessageDeflate: boolean; maxPayload: number; closeTimeout: number } {
-    const { frameBytesMax, closeTimeoutMs } = this.#options;
-    return { perMessageDeflate: false, maxPayload: frameBytesMax, closeTimeout: closeTimeoutMs };
-  }
-
-  async listen(address: string, accept: Accept): Promise<Listener> {
-    const place = this.#parse(address);
-    const http = createServer((request, response) => {
-      listener.refuse(request.socket, 'protocol');
-      response.writeHead(426, { connection: 'close' }).end();
-    });
-    http.on('clientError', (_error, socket) => {
-      listener.refuse(socket, 'protocol');
-      socket.destroy();
-    });
-    const upgrade = new WebSocketServer({
-      WebSocket: TellingSocket,
-      noServer: true,
-      clientTracking: false,
-      // Any page may have its browser connect to loopback; only browsers name an origin.
-      verifyClient: ({ origin }: { readonly origin?: string }) => origin === undefined,
-      ...this.#socketOptions(),
-    });
-    http.on('upgrade', (request, stream, head) => {
-      if (!listener.hasRoomFor(stream)) {
-        stream.end('HTTP/1.1 503 Service Unavailable\r\nconnection: close\r\n\r\n');
-        return;
-      }
-      listener.refuse(stream, 'protocol'); // unless what follows is an upgrade to WebSocket
-      upgrade.handleUpgrade(request, stream, head, (socket) => {
-        const name = listener.admit(stream);
-        const connection = new WsConnection(socket, () => stream, name, this.#options);
-        connection.attach(accept(connection));
-      });
-    });
-    const listener = new SocketListener(this.#options, (socket) => http.emit('connection', socket));
-    return listener.bind(place, address);
-  }
-
-  connect(address: string, handler: ConnectionHandler): Promise<Connection> {
-    return new Promise((resolve, reject) => {
-      this.#parse(address);
-      const { connectTimeoutMs, security } = this.#options;
-      let upgrade: ClientRequest | undefined;
-      const socket = new TellingSocket(address, {
-        ...security?.connecting(),
-        ...this.#socketOptions(),
-        followRedirects: false,
-        finishRequest: (request) => void (upgrade = request.end()),
-      });
-      const connection = new WsConnection(socket, () => upgrade?.socket, address, this.#options);
-      const refuse = (cause: Error): void => {
-        clearTimeout(timer);
-        reject(connectionRefused(address, cause, security));
-      };
-      const timer = setTimeout(() => {
-        refuse(notInTime(connectTimeoutMs, upgrade?.socket ?? null));
-        socket.terminate();
-      }, connectTimeoutMs);
-      socket.once('error', refuse);
-      socket.once('open', () => {
-        clearTimeout(timer);
-        socket.off('error', refuse);
-        connection.attach(handler);
-        // Frames that came with the handshake wait until the caller has the connection.
-        socket.pause();
-        setImmediate(() => socket.resume());
-        resolve(connection);
-      });
-    });
-  }
-}
+import type { SecuredTransportOptions } from './options.js';
 
 /**
  * A transport over WebSockets; addresses are `ws://host:port`, or `wss://host:port` with
  * `security`. Port 0 is any that is free.
  * @throws RuntimeError RUNTIME_OPTION_INVALID
  */
-export function wsTransport(options: SecuredTransportOptions = {}): Transport {
-  return new WsTransport(resolveSecuredTransportOptions('ws transport', options));
+export function wsTransport(given: SecuredTransportOptions = {}): Transport {
+  const options = resolveSecuredTransportOptions('ws transport', given);
+  const parse = (address: string): Place => {
+    const place = parseHostPort(address, options.security === undefined ? 'ws' : 'wss');
+    if (URL.canParse(address)) return place;
+    throw new RuntimeError('RUNTIME_TRANSPORT_ADDRESS', `${address} names no host`);
+  };
+  return {
+    name: 'ws',
+    frameBytesMax: options.frameBytesMax,
+    async listen(address, accept) {
+      const place = parse(address);
+      const { listen } = await import('./web-sockets.js');
+      return listen(place, address, accept, options);
+    },
+    async connect(address, handler) {
+      parse(address);
+      const { connect } = await import('./web-sockets.js');
+      return connect(address, handler, options);
+    },
+  };
 }

@@ -13,6 +13,8 @@ const project = ({ exclude = [], ...options }: Options): TestProjectInlineConfig
     server: { deps: { external: [/\/dist\//] } },
     // Or each use of `assert` goes through a proxy.
     deps: { interopDefault: false },
+    // Tests stay on loopback, and every process of Node would first read these, for 0.17 s.
+    env: { NODE_EXTRA_CA_CERTS: '' },
     maxWorkers: 2,
     // A limit for what hangs, not for a busy machine.
     testTimeout: 60_000,

@@ -103,10 +103,12 @@ bool isKnown(const std::string& architecture) {
 #endif
 }
 
-// One symbol of a name in each object, so that objects of one process stay apart.
+// One symbol of a name in each object, so that objects of one process stay apart. What they call,
+// the process has loaded: to link it would take a third of the time.
 constexpr char kCompiler[] =
     "LC_ALL=C g++ -x c++ -std=c++20 -O1 -fexpensive-optimizations -march=native -fno-math-errno "
-    "-w -shared -fPIC -fno-gnu-unique -include '" FAKE_FOLDER "/prelude.h' -ffp-contract=";
+    "-w -shared -fPIC -fno-gnu-unique -nostdlib "
+    "-include '" FAKE_FOLDER "/prelude.h' -ffp-contract=";
 
 // What the process has compiled, by architecture and text: threads load the same kernels.
 std::map<std::string, std::string> compiled;

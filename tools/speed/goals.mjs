@@ -44,6 +44,7 @@ export const GOALS = Object.freeze({
     ...squares,
     ...[1, 32, 128].map((rows) => onednn(`gemm/f32-m${rows}`, { least: 0.8 })),
     { bench: 'dispatch/matmul', peer: 'direct', most: 1.03 },
+    ...['time', 'time_apart'].map((metric) => ({ bench: 'dispatch/step', metric })),
     ...training('train/mlp', 1.6),
     ...training('train/chargpt', 1.5),
     { bench: 'train/chargpt-2w', peer: 'one-worker', least: 1.8 },

@@ -18,8 +18,8 @@ function modulesOf(entry) {
 }
 
 const LEFT_OUT = new RegExp([
-  '/node_modules/ws/', '^node:https?$', '/packages/distribution/', '/remote/exchange.js',
-  '/trainer/trainer.js',
+  '/node_modules/ws/', '^node:https?$', '/distribution/dist/(cluster|etcd|membership|raft)/',
+  '/remote/exchange.js', '/trainer/trainer.js',
 ].join('|'));
 
 test.for([

@@ -1,5 +1,7 @@
 /** A node of `joinCluster` as the seat of an actor system. */
-import type { Cluster, ClusterEvent, Lease, Links } from '@ganglion/distribution';
+import type { Cluster, ClusterEvent, Lease } from '@ganglion/distribution';
+import { links } from '@ganglion/distribution/links';
+import type { Links } from '@ganglion/distribution/links';
 import type { Timer } from '@ganglion/runtime/contract';
 import type {
   ClusterSeat, Neighbour, NodeReport, SeatComponents, SeatHandler,
@@ -39,8 +41,6 @@ class MemberSeat implements ClusterSeat {
       const text = `frameBytesMax is ${transport.frameBytesMax}; actors need ${FRAME_BYTES_MIN}`;
       throw new ActorsError('ACTORS_OPTION_INVALID', text);
     }
-    // Every thread that has a behaviour imports this module (decision 0046).
-    const { links } = await import('@ganglion/distribution');
     const opened = await links({
       id: node,
       boot: start,

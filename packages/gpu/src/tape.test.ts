@@ -109,8 +109,8 @@ const refusals: readonly [string, (tape: Tape) => unknown, string, string][] = [
     'no head',
     (tape) => tape.attention(tape.input([1, 2, 6]), { heads: -1 }),
     'GPU_SHAPE_MISMATCH',
-    'attention: qkv is (1, 2, 6) and heads -1, needed is (batch, tokens, 3 · heads · n) and a ' +
-      'head or more',
+    'attention: qkv is (1, 2, 6) and heads -1, needed is (batch, tokens, 3 · heads · n) and ' +
+      'one whole head or more',
   ],
   [
     'a part past the end',

@@ -21,6 +21,8 @@ export { killWorker } from './kill-worker.js';
 // Conformance
 export { schedulerConformance } from './scheduler-conformance.js';
 export type { SchedulerSubject } from './scheduler-conformance.js';
+export { seatConformance } from './seat-conformance.js';
+export type { SeatGroup, SeatSubject } from './seat-scene.js';
 export { mailboxConformance } from './mailbox-conformance.js';
 export type { MailboxSubject } from './mailbox-conformance.js';
 export type { ClosableMailbox, MailboxEnds } from '../contract/mailbox.js';

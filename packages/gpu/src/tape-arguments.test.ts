@@ -39,6 +39,12 @@ test.each(['sigmoid', 'silu'] as const)('%s has a gradient where e^−x overflow
   for (const slope of slopes) expect(Math.abs(slope)).toBeLessThan(1e-30);
 });
 
+test('maps alone have a gradient of their gradient', () => {
+  const cube = expression((x) => element.multiply(x, element.multiply(x, x)));
+  const slope = gradientOf((t, a) => t.map(cube, [a])[0] as Tensor);
+  expect(run([2], [2, -3], gradientOf(slope))).toEqual([[2], [12, -18]]);
+});
+
 test('silu is −0 far to the left, in f64 too', () => {
   const tape = createTape();
   const x = tape.input([1]);

@@ -201,10 +201,9 @@ export class StandIns {
     this.#byIndex.delete(index);
     this.#forget(standIn);
     this.#thread.dropped.clear(index);
-    const error = text === '' ? undefined : new Error(text);
     // Monitors know an exit again by its start, if that had completed.
     const event = !exit.hasRun && wasTold(standIn, exit) ? 0 : eventOf(exit, incarnation);
-    this.#finalEnd(index, reason, error, event);
+    this.#finalEnd(index, reason, text === '' ? undefined : text, event);
   }
 }
 

@@ -102,12 +102,12 @@ describe('frames on a stream', () => {
 
   it('leave together if they are small, and are not copied if they are large', () => {
     const writer = new FrameWriter();
-    const large = new Uint8Array(10_000);
+    const large = new Uint8Array(40_000);
     for (const frame of [new Uint8Array(5), new Uint8Array(6), large, new Uint8Array(7)]) {
       writer.add(frame);
     }
     const pieces = taken(writer);
-    expect(pieces.map(({ length }) => length)).toEqual([4 + 5 + 4 + 6 + 4, 10_000, 4 + 7]);
+    expect(pieces.map(({ length }) => length)).toEqual([4 + 5 + 4 + 6 + 4, 40_000, 4 + 7]);
     expect(pieces[1]?.buffer).toBe(large.buffer);
   });
 
@@ -137,10 +137,25 @@ it('a writer that is never empty lets go of what it has given', async () => {
   class Frame extends Uint8Array {}
   const writer = new FrameWriter();
   for (let n = 0; n < 200; n += 1) {
-    writer.add(new Frame(10_000));
-    while (writer.bytes > 20_000) writer.take();
+    writer.add(new Frame(40_000));
+    while (writer.bytes > 80_000) writer.take();
   }
   await setImmediate();
   expect(queryObjects(Frame, { format: 'count' })).toBeLessThan(10);
   expect(writer.bytes).toBeGreaterThan(0);
+});
+
+it('what an offer leaves comes next, and what was taken before stays as it is', () => {
+  const writer = new FrameWriter();
+  const stream: Uint8Array[] = [];
+  for (const count of [6, 0, 6, 3, 6, 6]) {
+    writer.add(Uint8Array.of(count, stream.length));
+    writer.offer((bytes, at) => {
+      stream.push(bytes.slice(at, at + count));
+      return count;
+    });
+    stream.push(writer.take());
+  }
+  expect(Array.from(Buffer.concat(stream)))
+    .toEqual([6, 0, 6, 3, 6, 6].flatMap((count, at) => [2, 0, 0, 0, count, 2 * at]));
 });

@@ -16,7 +16,7 @@ export const MARK: { readonly closed: number; readonly refused: number } = Objec
 
 const HEADER_BYTES = 4;
 /** Larger frames are written from where they are; copying smaller ones costs less than a write. */
-const COPIED_BYTES_MAX = 8_192;
+const COPIED_BYTES_MAX = 32_768;
 const BATCH_BYTES = 65_536;
 /** A large frame is given out in pieces, so that one can see a slow peer take them. */
 const PIECE_BYTES_MAX = 1_048_576;
@@ -60,6 +60,19 @@ export class FrameWriter {
 
   addMark(mark: number): void {
     this.#number(mark, 0);
+  }
+
+  /**
+   * Lends all that waits, which is one piece, to who takes some of it at once. Its memory is used
+   * again if that is all.
+   * @param write returns how many bytes it has taken
+   */
+  offer(write: (bytes: Uint8Array, at: number, length: number) => number): void {
+    if (this.#bytes === 0) return;
+    const taken = write(this.#batch, this.#start, this.#bytes);
+    this.#bytes -= taken;
+    if (this.#bytes === 0) this.#end = this.#start;
+    else this.#start += taken;
   }
 
   /** The next bytes to write; the caller may keep them. Empty if nothing waits. */

@@ -5,8 +5,7 @@
  * Invariants: (1) nobody keeps the shared buffer when a read has been told of; (2) what follows the
  * greeting waits, mostly in the socket, until a reader is attached.
  */
-import { Socket } from 'node:net';
-import type { OnReadOpts, SocketConstructorOpts } from 'node:net';
+import type { OnReadOpts, Socket } from 'node:net';
 
 import type { FrameReader } from './frames.js';
 import { GREETING_BYTES, isGreeting } from './greeting.js';
@@ -15,8 +14,6 @@ import type { Source } from './turns.js';
 
 const SHARED = new Uint8Array(65_536);
 const NOTHING = new Uint8Array();
-/** Where a socket of Node has what it reads and writes through. */
-const HANDLE = '_handle';
 
 /** See the file's header. */
 export class Intake {
@@ -80,19 +77,4 @@ export class Intake {
     }
     return this.#greeted !== undefined || this.#reader !== undefined;
   }
-}
-
-/**
- * Has an accepted socket read into the intake's memory. Node lets only sockets that connect do so
- * (`onread`); therefore another one takes over the handle, which it is given as Node's server does
- * it. Either closes with the other.
- */
-export function takeOver(accepted: Socket, { onread }: Intake): Socket {
-  const inner = accepted as unknown as Record<typeof HANDLE, unknown>; // Node's types have it not
-  const socket = new Socket({ handle: inner[HANDLE], onread } as SocketConstructorOpts);
-  inner[HANDLE] = null;
-  socket.on('error', () => undefined); // `close` follows
-  socket.once('close', () => accepted.destroy());
-  accepted.once('close', () => socket.destroy());
-  return socket;
 }

@@ -11,6 +11,7 @@ import type { Socket } from 'node:net';
 import type { Connection, ConnectionHandler } from '../contract.js';
 import { FrameReader, FrameWriter, MARK } from './frames.js';
 import type { FramesEnd } from './frames.js';
+import { writeAtOnce } from './handles.js';
 import type { Intake } from './intake.js';
 import type { SocketTransportOptions } from './options.js';
 import {
@@ -83,19 +84,26 @@ export class StreamConnection implements Connection {
     if (this.#writer.bytes >= PASS_BYTES) this.#flush();
     if (this.#flushIsDue) return;
     this.#flushIsDue = true;
-    const flush = (): void => {
-      if (this.#writer.bytes > 0) this.#flush();
-    };
-    void Promise.resolve().then(flush);
-    setImmediate(() => {
-      this.#flushIsDue = false;
-      flush();
-    });
+    void Promise.resolve().then(this.#endTurn);
+    setImmediate(this.#endPass);
   }
 
   close(): void {
     this.#end(undefined, MARK.closed);
   }
+
+  readonly #endTurn = (): void => {
+    if (this.#writer.isOnePiece) this.#writer.offer(this.#writeAtOnce);
+    if (this.#writer.bytes > 0) this.#flush();
+  };
+
+  readonly #endPass = (): void => {
+    this.#flushIsDue = false;
+    this.#endTurn();
+  };
+
+  readonly #writeAtOnce = (bytes: Uint8Array, at: number, length: number): number =>
+    writeAtOnce(this.#socket, bytes, at, length);
 
   #flush(): void {
     const socket = this.#socket;

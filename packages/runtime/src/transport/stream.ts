@@ -6,7 +6,8 @@ import type { Connection, ConnectionHandler, Listener, Transport } from '../cont
 import { parseHostPort, parseUnixPath } from './addresses.js';
 import type { Place } from './addresses.js';
 import { sendGreeting } from './greeting.js';
-import { Intake, takeOver } from './intake.js';
+import { takeOver } from './handles.js';
+import { Intake } from './intake.js';
 import { resolveSecuredTransportOptions, resolveSocketTransportOptions } from './options.js';
 import type {
   ResolvedOptions, SecuredTransportOptions, SocketTransportOptions,

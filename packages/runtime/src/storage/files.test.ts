@@ -1,4 +1,4 @@
-import { constants } from 'node:fs';
+import fs, { constants } from 'node:fs';
 import promises, { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
@@ -51,4 +51,29 @@ it('a list opens no folder that cannot hold what is asked for: it may be forbidd
   expect(opened()).toEqual(['', 'raft']);
   expect(await storage.list('')).toEqual(['raft/log-1', 'rafts/a']);
   expect(opened().toSorted()).toEqual(['', 'raft', 'rafts']);
+});
+
+it.each([-1, 0.5, 101])('RUNTIME_OPTION_INVALID: quickSyncMs %d', (quickSyncMs) => {
+  expect(() => nodeStorage({ root: 'unused', quickSyncMs }))
+    .toThrow(`quickSyncMs is ${quickSyncMs}, must be an integer 0 to 100`);
+});
+
+it.each([[0, 0], [5, 2]])('quickSyncMs %d: %d of 3 syncs block', async (quickSyncMs, count) => {
+  const root = await mkdtemp(join(tmpdir(), 'ganglion-files-'));
+  onTestFinished(() => rm(root, { recursive: true }));
+  // As if every file system took direct writes, in no time.
+  vi.spyOn(promises, 'open')
+    .mockImplementation((path, flags) => open(path, typeof flags === 'number' ? 'r+' : flags));
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const writeSync = vi.spyOn(fs, 'writeSync');
+  syncBuiltinESMExports();
+  const log = await nodeStorage({ root, quickSyncMs }).openLog('log');
+  writeSync.mockClear();
+  for (const batch of [1, 2, 3]) {
+    log.append(Uint8Array.of(batch));
+    await log.sync();
+  }
+  expect(writeSync).toHaveBeenCalledTimes(process.platform === 'linux' ? count : 3);
+  await log.close();
 });

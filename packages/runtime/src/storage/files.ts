@@ -7,8 +7,11 @@ import { link, mkdir, open, readdir, realpath, rename, rm, stat } from 'node:fs/
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
+import { nodeClock } from '../clock.js';
 import { BLOCK_BYTES, directFile, pageAligned } from './direct-file.js';
 import type { OpenFile } from './open-file.js';
+import { quickWrites } from './quick-writes.js';
+import type { Writes } from './quick-writes.js';
 
 /**
  * How a file is opened: `create` makes or empties it, the others need it to be there. A write to a
@@ -18,7 +21,8 @@ export type OpenMode = 'read' | 'create' | 'update' | 'log';
 
 /** The file system; paths are absolute. */
 export interface Files {
-  open(path: string, mode: OpenMode): Promise<OpenFile>;
+  /** @param quickSyncMs for a `log`, as in `NodeStorageOptions` */
+  open(path: string, mode: OpenMode, quickSyncMs?: number): Promise<OpenFile>;
   rename(from: string, to: string): Promise<void>;
   /** Gives the file a second path at once; false if there is a file of that path already. */
   link(from: string, to: string): Promise<boolean>;
@@ -91,6 +95,14 @@ async function openDirect(path: string): Promise<FileHandle | undefined> {
   }
 }
 
+function directWrites(handle: FileHandle, quickMs: number): OpenFile['write'] {
+  const writes: Writes = {
+    blocking: (blocks, offset) => writeSync(handle.fd, blocks, 0, blocks.length, offset),
+    pooled: (blocks, offset) => writeFully(handle, blocks, offset),
+  };
+  return quickMs === 0 ? writes.pooled : quickWrites(writes, quickMs, nodeClock());
+}
+
 async function syncFolder(path: string): Promise<void> {
   // Windows opens no folders; its file system journals their entries.
   if (process.platform === 'win32') return;
@@ -132,7 +144,7 @@ async function filesIn(
 export const nodeFiles: Files = Object.freeze({
   rename,
   syncFolder,
-  open: async (path: string, mode: OpenMode): Promise<OpenFile> => {
+  open: async (path: string, mode: OpenMode, quickSyncMs = 0): Promise<OpenFile> => {
     const handle = await open(path, FLAGS[mode]);
     const file: OpenFile = {
       size: async () => (await handle.stat()).size,
@@ -144,7 +156,7 @@ export const nodeFiles: Files = Object.freeze({
     };
     const direct = mode === 'log' ? await openDirect(path) : undefined;
     return direct === undefined ? file : directFile(file, {
-      write: (blocks, offset) => writeFully(direct, blocks, offset),
+      write: directWrites(direct, quickSyncMs),
       close: () => direct.close(),
     });
   },

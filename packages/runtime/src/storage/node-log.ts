@@ -20,6 +20,8 @@ import { Serial } from './serial.js';
 const WINDOW_BYTES = 1_024 * 1_024;
 /** A file doubles its size, within these bounds: a sync that leaves it takes half as long. */
 const GROWTH_BYTES = { min: 4 * 1_024, max: 256 * 1_024 } as const;
+/** Zeros for a larger batch take longer than they save. */
+const PADDED_BYTES_MAX = 32 * 1_024;
 
 /** Reads a file through a window, so that small records do not each cost a read. */
 class WindowSource implements ByteSource {
@@ -170,7 +172,8 @@ class NodeLog implements Log {
     if (batch.sizeBytes === 0) return;
     const end = this.#endOffset + batch.sizeBytes;
     const growth = Math.min(Math.max(end, GROWTH_BYTES.min), GROWTH_BYTES.max);
-    const bytes = batch.padded(end > this.#size ? growth : 0);
+    const isPadded = end > this.#size && batch.sizeBytes <= PADDED_BYTES_MAX;
+    const bytes = batch.padded(isPadded ? growth : 0);
     this.#size = Math.max(this.#size, this.#endOffset + bytes.length);
     this.#pending = this.#writing;
     this.#writing = batch;

@@ -10,6 +10,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 
 import type { LockAttempt, Log, Storage } from '../contract.js';
 import { RuntimeError, textOf } from '../errors.js';
+import { requireInteger } from '../options.js';
 import { isMissing, nodeFiles } from './files.js';
 import type { Files, OpenMode } from './files.js';
 import type { OpenFile } from './open-file.js';
@@ -26,6 +27,14 @@ import { Serial } from './serial.js';
 export interface NodeStorageOptions extends StorageLimits {
   /** The folder; made with the first file. */
   readonly root: string;
+  /**
+   * While syncs of a log take less than this, 0 to 100, the calling thread waits for the disk
+   * itself, which saves two switches of threads each. A disk that stalls then holds the thread for
+   * one sync: this is for a thread that has nothing to do without its log. Only on Linux, where
+   * the file system allows direct writes.
+   * @default 0
+   */
+  readonly quickSyncMs?: number;
 }
 
 function temporaryOf(path: string): string {
@@ -35,6 +44,7 @@ function temporaryOf(path: string): string {
 class NodeStorage implements Storage {
   readonly place: string;
   readonly #root: string;
+  readonly #quickSyncMs: number;
   readonly #limits: Required<StorageLimits>;
   readonly #files: Files;
   readonly #processes: Processes;
@@ -42,7 +52,7 @@ class NodeStorage implements Storage {
   readonly #running = new Map<string, { readonly serial: Serial; users: number }>();
 
   constructor(
-    root: string,
+    { root, quickSyncMs }: Required<Omit<NodeStorageOptions, keyof StorageLimits>>,
     limits: Required<StorageLimits>,
     files: Files,
     processes: Processes,
@@ -50,6 +60,7 @@ class NodeStorage implements Storage {
     this.#root = resolve(root);
     const near = relative('', this.#root);
     this.place = near.startsWith('..') || near === '' ? this.#root : near;
+    this.#quickSyncMs = quickSyncMs;
     this.#limits = limits;
     this.#files = files;
     this.#processes = processes;
@@ -180,12 +191,12 @@ class NodeStorage implements Storage {
     const file = await this.#openIfThere(path, 'log');
     if (file !== undefined) return file;
     await this.#writeWhole(path, logHeader(randomInt(2 ** 32)));
-    return this.#files.open(path, 'log');
+    return this.#files.open(path, 'log', this.#quickSyncMs);
   }
 
   async #openIfThere(path: string, mode: OpenMode): Promise<OpenFile | undefined> {
     try {
-      return await this.#files.open(path, mode);
+      return await this.#files.open(path, mode, this.#quickSyncMs);
     } catch (error) {
       if (isMissing(error)) return undefined;
       throw error;
@@ -250,8 +261,9 @@ export function storageOn(
   options: NodeStorageOptions,
   processes: Processes = nodeProcesses,
 ): Storage {
-  const { root, ...limits } = options;
-  return new NodeStorage(root, resolveStorageLimits(limits), files, processes);
+  const { root, quickSyncMs = 0, ...limits } = options;
+  requireInteger('quickSyncMs', quickSyncMs, { min: 0, max: 100 });
+  return new NodeStorage({ root, quickSyncMs }, resolveStorageLimits(limits), files, processes);
 }
 
 /**

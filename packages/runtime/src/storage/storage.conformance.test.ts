@@ -48,11 +48,11 @@ const subjects: readonly [string, StorageSubject][] = [
     reopen: async (storage) => storage,
     beside: async (storage) => storage,
   }],
-  ['nodeStorage()', {
+  ...[0, 100].map((quickSyncMs): [string, StorageSubject] => [`nodeStorage, ${quickSyncMs} ms`, {
     outlivesProcess: true,
     create: async (limits) => {
       const folder = await mkdtemp(join(tmpdir(), 'ganglion-storage-'));
-      return onFolder(join(folder, 'root'), limits);
+      return onFolder(join(folder, 'root'), { ...limits, quickSyncMs });
     },
     reopen: async (storage) => {
       const { root, limits, processes } = originOf(storage);
@@ -63,7 +63,7 @@ const subjects: readonly [string, StorageSubject][] = [
       const { root, limits } = originOf(storage);
       return onFolder(root, limits);
     },
-  }],
+  }]),
 ];
 
 afterAll(async () => {

@@ -9,6 +9,8 @@ const COUNT_BYTES = 8;
 const LENGTH_BYTES = 4;
 /** Values are written one after the other into buffers of this size. */
 const BUFFER_BYTES = 65_536;
+/** One that has grown beyond this is not used again. */
+const KEPT_BYTES_MAX = 4 * 1_048_576;
 
 const SHORT_TEXT = 32;
 /** Short ASCII texts that were read, by a hash: the same few ids come in every message. */
@@ -22,7 +24,7 @@ function malformed(what: string): RuntimeError {
   return new RuntimeError('RUNTIME_CODEC_MALFORMED', what);
 }
 
-/** Writes values one after the other, and never again into memory that was taken. */
+/** Writes values one after the other, and into memory that was taken only after `rewind`. */
 export class ByteWriter {
   #buffer: Buffer<ArrayBuffer>;
   #memory: ArrayBuffer;
@@ -74,6 +76,13 @@ export class ByteWriter {
     this.#at = this.#start;
   }
 
+  /** Nobody needs any more what was taken. */
+  rewind(): void {
+    if (this.#buffer.length > KEPT_BYTES_MAX) this.#use(Buffer.allocUnsafeSlow(BUFFER_BYTES));
+    this.#start = 0;
+    this.#at = 0;
+  }
+
   /** What was written since `clear`; good until the next `clear`. */
   view(): Uint8Array {
     return new Uint8Array(this.#memory, this.#start, this.#at - this.#start);
@@ -102,11 +111,15 @@ export class ByteWriter {
     const length = this.#at - this.#start;
     const buffer = Buffer.allocUnsafeSlow(Math.max(BUFFER_BYTES, 2 * (length + count)));
     buffer.set(this.#buffer.subarray(this.#start, this.#at));
+    this.#use(buffer);
+    this.#start = 0;
+    this.#at = length;
+  }
+
+  #use(buffer: Buffer<ArrayBuffer>): void {
     this.#buffer = buffer;
     this.#memory = buffer.buffer;
     this.#numbers = new DataView(this.#memory);
-    this.#start = 0;
-    this.#at = length;
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import { RuntimeError } from '@ganglion/runtime';
 import type { Clock, Connection, Listener, Transport } from '@ganglion/runtime/contract';
+import { ByteWriter } from './binary.js';
 import type { ServiceHandler } from './links/visitor.js';
 
 export interface MessageLinksParts<Message> {
@@ -11,7 +12,8 @@ export interface MessageLinksParts<Message> {
   readonly clock: Clock;
   /** Where a peer listens now; undefined while that is not known. */
   readonly addressOf: (peer: string) => string | undefined;
-  readonly encode: (message: Message) => Uint8Array;
+  /** The frame may be what it takes from the writer. */
+  readonly encode: (message: Message, to: ByteWriter) => Uint8Array;
   /** Throws a RuntimeError for a frame that is no message; that closes its connection. */
   readonly decode: (frame: Uint8Array) => Message;
   readonly receive: (message: Message) => void;
@@ -23,10 +25,14 @@ export interface MessageLinksParts<Message> {
 const PAUSE_MS = 100;
 /** Peers beyond it lose the connection that was used least recently. */
 const LINKS_MAX = 1_024;
+/** Messages that wait for one connection to be made. */
+const EARLY_MAX = 4;
 
-interface Link {
+interface Link<Message> {
   readonly address: string;
   connection: Connection | undefined;
+  /** What waits for the attempt that is under way. */
+  readonly early: Message[];
   /** No attempt is made before. */
   notBeforeMs: number;
   /** Which use of any link was its last. */
@@ -36,8 +42,11 @@ interface Link {
 /** See the file's header. */
 export class MessageLinks<Message> {
   readonly #parts: MessageLinksParts<Message>;
-  readonly #links = new Map<string, Link>();
+  readonly #links = new Map<string, Link<Message>>();
   readonly #accepted = new Set<Connection>();
+  readonly #writer = new ByteWriter();
+  /** Those that may still read frames in the writer's memory (TRANSPORT-1). */
+  readonly #borrowers = new Set<Connection>();
   #listener: Listener | undefined;
   #uses = 0;
   #isClosed = false;
@@ -74,7 +83,7 @@ export class MessageLinks<Message> {
 
   /** Encodes the message once. */
   sendAll(peers: readonly string[], message: Message): void {
-    const frame = this.#parts.encode(message);
+    const frame = this.#encode(message);
     for (const peer of peers) this.#send(peer, message, frame);
   }
 
@@ -87,7 +96,8 @@ export class MessageLinks<Message> {
       return;
     }
     try {
-      link.connection.send(frame ?? this.#parts.encode(message));
+      link.connection.send(frame ?? this.#encode(message));
+      this.#borrowers.add(link.connection);
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
     }
@@ -100,8 +110,18 @@ export class MessageLinks<Message> {
     await this.#listener?.close();
   }
 
+  /** In the memory of earlier frames if they have left: new buffers bring whole collections. */
+  #encode(message: Message): Uint8Array {
+    for (const connection of this.#borrowers) {
+      if (connection.bufferedBytes > 0) break;
+      this.#borrowers.delete(connection);
+    }
+    if (this.#borrowers.size === 0) this.#writer.rewind();
+    return this.#parts.encode(message, this.#writer);
+  }
+
   /** The link to a peer; another one if it has moved. */
-  #use(peer: string, address: string): Link {
+  #use(peer: string, address: string): Link<Message> {
     const known = this.#links.get(peer);
     this.#uses += 1;
     if (known?.address === address) {
@@ -109,7 +129,7 @@ export class MessageLinks<Message> {
       return known;
     }
     known?.connection?.close();
-    const link = { address, connection: undefined, notBeforeMs: 0, use: this.#uses };
+    const link = { address, connection: undefined, early: [], notBeforeMs: 0, use: this.#uses };
     this.#links.set(peer, link);
     if (this.#links.size > LINKS_MAX) {
       const [oldest, { connection }] =
@@ -120,20 +140,22 @@ export class MessageLinks<Message> {
     return link;
   }
 
-  /** Sends `first` once there is a connection. */
-  #connect(peer: string, link: Link, first: Message): void {
+  /** Sends the first messages once there is a connection. */
+  #connect(peer: string, link: Link<Message>, message: Message): void {
     const { transport, clock, failed } = this.#parts;
-    if (clock.monotonicMs() < link.notBeforeMs) return;
-    link.notBeforeMs = Infinity;
+    if (clock.monotonicMs() < link.notBeforeMs || link.early.length === EARLY_MAX) return;
+    if (link.early.push(message) > 1) return;
     const forget = (): void => {
+      if (link.connection !== undefined) this.#borrowers.delete(link.connection);
       link.connection = undefined;
+      link.early.length = 0;
       link.notBeforeMs = clock.monotonicMs() + PAUSE_MS;
     };
     transport.connect(link.address, { onFrame: () => undefined, onClose: forget }).then(
       (connection) => {
         link.connection = connection;
         if (this.#isClosed || this.#links.get(peer) !== link) connection.close();
-        else this.send(peer, first);
+        else for (const each of link.early.splice(0)) this.send(peer, each);
       },
       (error: unknown) => {
         forget();

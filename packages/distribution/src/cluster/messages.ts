@@ -1,5 +1,5 @@
 /** What nodes of a cluster tell each other beside the log, and the check of what came. */
-import type { Form } from '../binary.js';
+import type { ByteWriter, Form } from '../binary.js';
 import {
   checked, choiceOf, count, decode, encode, flag, float, listOf, oneOf, optional, pairOf, record,
   text,
@@ -220,8 +220,8 @@ const messageForm = oneOf<ClusterMessage>({
   loads: { cluster: token, reports: listOf(report, REPORTS_MAX) },
 });
 
-export function encodeMessage(message: ClusterMessage): Uint8Array {
-  return encode(messageForm, message);
+export function encodeMessage(message: ClusterMessage, to?: ByteWriter): Uint8Array {
+  return encode(messageForm, message, to);
 }
 
 /**

@@ -1,6 +1,6 @@
 /** What members of a group tell each other. */
 import type { Transport } from '@ganglion/runtime/contract';
-import type { Form } from '../binary.js';
+import type { ByteWriter, Form } from '../binary.js';
 import {
   bytes, count, decode, encode, flag, listOf, oneOf, optional, text,
 } from '../binary.js';
@@ -73,8 +73,8 @@ const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
   change: { to: text, change: changeForm, index: count },
 });
 
-export function encodeMessage(message: GroupMessage): Uint8Array {
-  return encode(messageForm, message);
+export function encodeMessage(message: GroupMessage, to?: ByteWriter): Uint8Array {
+  return encode(messageForm, message, to);
 }
 
 /**

@@ -29,6 +29,11 @@ export function agreedIndex(of: Configuration, reachedBy: (id: string) => number
   return of.outgoing.length === 0 ? agreed : Math.min(agreed, agreedAmong(of.outgoing, reachedBy));
 }
 
+/** Whether all others are a majority of every set of voters. */
+export function isMajorityWithout(of: Configuration, absent: readonly string[]): boolean {
+  return agreedIndex(of, (id) => (absent.includes(id) ? 0 : 1)) === 1;
+}
+
 /** Voters are few: to count them for each index is cheaper than to sort. */
 function agreedAmong(voters: readonly string[], reachedBy: (id: string) => number): number {
   const reached = voters.map(reachedBy);

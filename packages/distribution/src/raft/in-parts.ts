@@ -4,6 +4,7 @@ export function inParts<T>(
   sizeOf: (item: T) => number,
   bytesMax: number,
 ): readonly (readonly T[])[] {
+  if (items.length === 1) return [items];
   const parts: T[][] = [];
   let part: T[] = [];
   let bytes = Infinity;

@@ -6,6 +6,8 @@
  *   before it are committed with it. The leader counts itself once the entry is on its own disk.
  * RAFT-LEADER-2: a read is confirmed by a majority that answers a heartbeat sent after it came, and
  *   only once an entry of this term is committed (§6.4).
+ * RAFT-LEADER-3: entries are kept from a follower for a tick at most (thrift.ts), and never so many
+ *   that a snapshot could take their place.
  */
 import { DistributionError } from '../errors.js';
 import type { Configuration, Entry, Letter, RaftMessage } from './contract.js';
@@ -14,6 +16,7 @@ import { FollowerProgress } from './follower-progress.js';
 import type { ResolvedRaftNodeOptions } from './options.js';
 import type { RaftLog } from './raft-log.js';
 import { sizeOf } from './raft-log.js';
+import { Thrift } from './thrift.js';
 
 interface PendingRead {
   readonly from: string;
@@ -45,6 +48,7 @@ export class Leader {
   #uncommittedBytes = 0;
   readonly #parts: LeaderParts;
   readonly #followers = new Map<string, FollowerProgress>();
+  #thrift: Thrift;
   #announced = 0;
   #heartbeatTicks = 0;
   #countTicks = 0;
@@ -54,6 +58,7 @@ export class Leader {
 
   constructor(parts: LeaderParts) {
     this.#parts = parts;
+    this.#thrift = new Thrift(parts.log, this.#followers);
     const { index, configuration } = parts.log.latest;
     this.append(index === 0 ? { kind: 'configuration', configuration } : { kind: 'empty' });
   }
@@ -70,11 +75,27 @@ export class Leader {
     return this.append({ kind: 'command', data });
   }
 
+  /** @throws DistributionError DISTRIBUTION_CHANGE_PENDING */
+  reconfigure(voters: readonly string[], learners: readonly string[]): void {
+    const { log, options, term } = this.#parts;
+    const { index, configuration } = log.latest;
+    const isLeading = log.termOf(log.committed) === term;
+    if (index > log.committed || configuration.outgoing.length > 0 || !isLeading) {
+      throw new DistributionError('DISTRIBUTION_CHANGE_PENDING',
+        `${options.id} cannot change the group yet: an earlier change is not committed`);
+    }
+    const outgoing = configuration.voters;
+    const isSame = voters.length === outgoing.length && voters.every((id) => outgoing.includes(id));
+    const next = { voters, outgoing: isSame ? [] : outgoing, learners };
+    this.append({ kind: 'configuration', configuration: next });
+  }
+
   append(content: EntryContent): Entry {
     const { log, term } = this.#parts;
     const entry: Entry = { index: log.lastIndex + 1, term, ...content };
     log.append(entry);
     this.#uncommittedBytes += sizeOf(entry);
+    this.#thrift.appended(sizeOf(entry));
     if (entry.kind === 'configuration' || this.#followers.size === 0) this.#meetMembers();
     return entry;
   }
@@ -89,6 +110,7 @@ export class Leader {
   /** False if it must step down: no majority has answered for an election's time. */
   tick(): boolean {
     const { electionTicks, heartbeatTicks } = this.#parts.options;
+    this.#thrift.end();
     this.#heartbeatTicks += 1;
     this.#countTicks += 1;
     if (this.transfer !== undefined && ++this.transfer.ticks >= electionTicks) {
@@ -126,7 +148,10 @@ export class Leader {
   flush(): void {
     this.#commit();
     this.#beginRound();
+    const { log, options } = this.#parts;
     for (const [id, progress] of this.#followers) {
+      const mayWait = log.lastIndex - progress.next < options.trailingEntries;
+      if (mayWait && this.#thrift.spares(id)) continue;
       this.#feed(id, progress);
       const committed = Math.min(progress.match, this.#announced);
       if (committed <= progress.told) continue;
@@ -135,12 +160,19 @@ export class Leader {
     }
   }
 
+  /** RAFT-LEADER-3. */
+  economize(): void {
+    this.#thrift.begin(this.#parts.options.appendBytesMax);
+  }
+
   /** Has followers told what is committed now, each once it has that. */
   announce(): void {
+    this.#thrift.end();
     this.#announced = this.#parts.log.committed;
   }
 
   transferTo(id: string): void {
+    this.#thrift.end();
     this.transfer = { to: id, ticks: 0 };
     this.#offerTransfer();
   }
@@ -168,8 +200,9 @@ export class Leader {
       (id === options.id ? log.stored : this.#followers.get(id)?.match ?? 0);
     const agreed = agreedIndex(log.latest.configuration, reached);
     if (agreed <= log.committed || log.termOf(agreed) !== term) return;
-    const own = log.slice(log.committed + 1, agreed).filter((entry) => entry.term === term);
-    this.#uncommittedBytes -= own.reduce((sum, entry) => sum + sizeOf(entry), 0);
+    for (const entry of log.slice(log.committed + 1, agreed)) {
+      if (entry.term === term) this.#uncommittedBytes -= sizeOf(entry);
+    }
     log.commitTo(agreed);
   }
 
@@ -215,6 +248,8 @@ export class Leader {
     while (this.#rounds[0] !== undefined && this.#isMajority(this.#rounds[0].answers)) {
       const [{ reads, index }] = this.#rounds.splice(0, 1) as [ReadRound];
       for (const read of reads) this.#parts.confirmed(read, index);
+      // Such a read ends when its node has applied so much.
+      if (reads.some(({ from }) => from !== this.#parts.options.id)) this.announce();
     }
   }
 
@@ -227,6 +262,7 @@ export class Leader {
 
   #meetMembers(): void {
     const { log, options } = this.#parts;
+    this.#thrift = new Thrift(log, this.#followers);
     const members = membersOf(log.latest.configuration).filter((id) => id !== options.id);
     for (const id of this.#followers.keys()) if (!members.includes(id)) this.#followers.delete(id);
     for (const id of members) {

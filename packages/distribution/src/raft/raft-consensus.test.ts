@@ -581,3 +581,60 @@ it.each([
   });
   await pass(added);
 });
+
+/** A group whose leader proposes 200 commands, under way. No tick comes for a second. */
+async function busy() {
+  const scene = await founded(THREE, { tickMs: 1_000, leaseMs: 40_000 });
+  const { member, time } = scene;
+  await time.run(60_100);
+  const id = await scene.leader();
+  const commitsAtMs: number[] = [];
+  const proposing = (async () => {
+    while (commitsAtMs.length < 200) {
+      await member(id).propose(bytes('x'));
+      commitsAtMs.push(time.clock.monotonicMs());
+    }
+  })();
+  await time.run(30);
+  const indexOf = (each: string): number => member(each).status().committedIndex;
+  const [ahead = '', spared = ''] =
+    THREE.filter((each) => each !== id).toSorted((a, b) => indexOf(b) - indexOf(a));
+  expect(indexOf(ahead)).toBeGreaterThan(indexOf(spared) + 10);
+  return { ...scene, id, ahead, spared, indexOf, proposing, commitsAtMs };
+}
+
+describe('a leader that is kept busy', () => {
+  it('brings all to the follower that it has spared when commits pause', async () => {
+    const { pass, proposing, time, indexOf } = await busy();
+    await pass(proposing);
+    await time.run(12);
+    expect(THREE.map(indexOf)).toEqual([200, 200, 200]);
+  });
+
+  it('loses 10 ms and a round trip by a follower that falls silent', async () => {
+    const { pass, proposing, members, ahead, commitsAtMs } = await busy();
+    await pass(Promise.all([members.stop(ahead), proposing]));
+    const gaps = commitsAtMs.map((atMs, at) => atMs - (commitsAtMs[at - 1] ?? atMs));
+    expect(gaps.filter((ms) => ms > 2)).toHaveLength(1);
+    expect(Math.max(...gaps)).toBeLessThanOrEqual(12);
+  });
+
+  it('hands its lease to the spared one at once', async () => {
+    const { pass, proposing, member, id, spared, time } = await busy();
+    const lease = await pass(member(id).lease('l'));
+    const held = member(spared).lease('l').then(() => time.clock.monotonicMs());
+    await time.run(30);
+    const sinceMs = time.clock.monotonicMs();
+    await pass(lease.release());
+    expect(await pass(held) - sinceMs).toBeLessThanOrEqual(4);
+    await pass(proposing);
+  });
+
+  it.each(['read', 'propose'] as const)('lets no %s of the spared one wait', async (call) => {
+    const { pass, proposing, member, spared, time } = await busy();
+    const sinceMs = time.clock.monotonicMs();
+    const ended = member(spared)[call](bytes('y')).then(() => time.clock.monotonicMs());
+    expect(await pass(ended) - sinceMs).toBeLessThanOrEqual(4);
+    await pass(proposing);
+  });
+});

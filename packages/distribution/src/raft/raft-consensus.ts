@@ -11,6 +11,7 @@ import { DistributionError } from '../errors.js';
 import { History } from '../history.js';
 import { MessageLinks } from '../message-links.js';
 import { requireChange } from '../options.js';
+import { Announcements } from './announcements.js';
 import { attempt } from './attempt.js';
 import { Changes } from './changes.js';
 import { membersOf } from './configuration.js';
@@ -32,13 +33,11 @@ import type { ResolvedRaftOptions } from './raft-options.js';
 import { Reads } from './reads.js';
 import { lossBy, scrutinised } from './scrutiny.js';
 import { Source } from './source.js';
-import type { Caller, Content } from './submissions.js';
+import type { Content } from './submissions.js';
 import { Submissions } from './submissions.js';
 
 /** Leases are renewed so often in the time that they last. */
 const RENEWALS = 3;
-/** What is committed is told to the others after so long, if no entries have told it before. */
-const TELL_MS = 5;
 
 /** See the file's header; `raft()` makes one. */
 export class RaftConsensus implements Consensus {
@@ -67,9 +66,7 @@ export class RaftConsensus implements Consensus {
   #timer: Timer | undefined;
   /** When the next tick is due. */
   #tickAtMs = 0;
-  #telling: Timer | undefined;
-  /** Another member waits for what is committed next. */
-  #isAwaited = false;
+  readonly #announcements: Announcements;
   #withdrawn: DistributionError | undefined;
   #stopped: DistributionError | undefined;
 
@@ -91,6 +88,7 @@ export class RaftConsensus implements Consensus {
     this.#configuration = stored.snapshot.configuration;
     const appendBytesMax = partBytesOf(transport);
     this.#node = new RaftNode({ id, random, trailingEntries, joinedEntry, appendBytesMax }, stored);
+    this.#announcements = new Announcements(this.#node, options.timers, () => this.#work());
     this.#links = new MessageLinks<GroupMessage>({
       transport, clock, addressOf, encode: encodeMessage,
       decode: (frame) => scrutinised(decodeMessage(frame), this.#node),
@@ -119,7 +117,11 @@ export class RaftConsensus implements Consensus {
   }
 
   propose(command: Uint8Array): Promise<number> {
-    return this.#call((caller) => this.#submissions.propose(command, caller));
+    return new Promise((resolve, reject) => {
+      this.#requireRunning();
+      this.#submissions.propose(command, { resolve, reject });
+      this.#work();
+    });
   }
 
   async read(): Promise<void> {
@@ -204,13 +206,9 @@ export class RaftConsensus implements Consensus {
   }
 
   #submit(content: Content): Promise<number> {
-    return this.#call((caller) => this.#submissions.add(content, caller));
-  }
-
-  #call(enter: (caller: Caller) => void): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#requireRunning();
-      enter({ resolve, reject });
+      this.#submissions.add(content, { resolve, reject });
       this.#work();
     });
   }
@@ -277,7 +275,10 @@ export class RaftConsensus implements Consensus {
     if (message.to !== this.#options.id || this.#stopped !== undefined) return;
     if (message.kind === 'change') this.#requestChange(message.change, message.index);
     else if (message.kind !== 'submit') this.#step(message);
-    else if (this.#node.status.role === 'leader') this.#pass(this.#options.id, message.commands);
+    else if (this.#node.status.role === 'leader') {
+      this.#node.announce(); // its sender is not to be spared what it waits for
+      this.#pass(this.#options.id, message.commands);
+    }
     this.#work();
   }
 
@@ -295,33 +296,20 @@ export class RaftConsensus implements Consensus {
     for (const entry of entries) this.#apply(entry);
     if (entries.length === 0) return;
     this.#reads.settle(this.#applied);
-    if (this.#node.status.role === 'leader') this.#tell();
-  }
-
-  /** At once if another waits for it; a busy leader has new entries soon, which say it too. */
-  #tell(): void {
-    if (this.#isAwaited) {
-      this.#isAwaited = false;
-      this.#node.announce();
-      return;
-    }
-    this.#telling ??= this.#options.timers.after(TELL_MS, () => {
-      this.#telling = undefined;
-      this.#node.announce();
-      this.#work();
-    });
+    if (this.#node.status.role === 'leader') this.#announcements.applied();
   }
 
   #apply(entry: Entry): void {
     this.#applied = entry.index;
     if (entry.kind === 'configuration') {
       this.#configuration = entry.configuration;
+      this.#announcements.isAwaited = true;
       this.#electorate.changed();
       this.#changes.settle(this.#configuration);
     } else if (entry.kind === 'command') {
       const command = decode(commandForm, entry.data);
       const isExpiry = command.kind === 'expire';
-      this.#isAwaited ||= command.node !== this.#options.id;
+      this.#announcements.isAwaited ||= command.node !== this.#options.id;
       const effects = isExpiry ? this.#state.expire(command) : this.#state.apply(command);
       const isNew = effects.some(({ kind }) => kind === 'done');
       if (isNew && command.kind === 'commands') this.#history.appendAll(command.data);
@@ -332,6 +320,7 @@ export class RaftConsensus implements Consensus {
 
   /** What an entry means for this member. */
   #take(effect: Effect): void {
+    this.#announcements.isAwaited ||= effect.node !== this.#options.id;
     if (effect.node !== this.#options.id || effect.boot !== this.#boot) return;
     if (effect.kind === 'over') {
       void this.#beginSession();
@@ -383,7 +372,7 @@ export class RaftConsensus implements Consensus {
     if (this.#stopped !== undefined) return;
     this.#stopped = error;
     this.#timer?.cancel();
-    this.#telling?.cancel();
+    this.#announcements.end();
     this.#held.clear();
     this.#submissions.end(error);
     this.#reads.end(error);

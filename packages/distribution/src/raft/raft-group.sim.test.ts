@@ -105,7 +105,7 @@ const MISTAKES: readonly Mutation[] = [
 const MISTAKES_WITH_OBSERVERS: readonly Mutation[] = [
   {
     name: 'changes all voters at once',
-    file: 'raft-node.ts',
+    file: 'leader.ts',
     right: 'outgoing: isSame ? [] : outgoing',
     wrong: 'outgoing: []',
   },

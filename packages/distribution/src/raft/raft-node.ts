@@ -12,7 +12,7 @@
 import assert from 'node:assert/strict';
 import { DistributionError } from '../errors.js';
 import type { Election } from './configuration.js';
-import { isMember, isVoter, membersOf, outcomeOf } from './configuration.js';
+import { isMajorityWithout, isMember, isVoter, membersOf, outcomeOf } from './configuration.js';
 import type {
   ConfirmedRead, HardState, Letter, RaftMessage, RaftStatus, Ready, Snapshot, StoredState,
 } from './contract.js';
@@ -99,17 +99,7 @@ export class RaftNode {
    */
   reconfigure(voters: readonly string[], learners: readonly string[]): void {
     assert(voters.length > 0 && !voters.some((id) => learners.includes(id)), 'a role for each');
-    const leader = this.#requireLeader();
-    const { index, configuration } = this.#log.latest;
-    const isLeading = this.#log.termOf(this.#log.committed) === this.#hardState.term;
-    if (index > this.#log.committed || configuration.outgoing.length > 0 || !isLeading) {
-      throw new DistributionError('DISTRIBUTION_CHANGE_PENDING',
-        `${this.id} cannot change the group yet: an earlier change is not committed`);
-    }
-    const outgoing = configuration.voters;
-    const isSame = voters.length === outgoing.length && voters.every((id) => outgoing.includes(id));
-    const next = { voters, outgoing: isSame ? [] : outgoing, learners };
-    leader.append({ kind: 'configuration', configuration: next });
+    this.#requireLeader().reconfigure(voters, learners);
   }
 
   /**
@@ -135,6 +125,11 @@ export class RaftNode {
   /** Has followers told what is committed, which later entries and heartbeats would tell too. */
   announce(): void {
     this.#leader?.announce();
+  }
+
+  /** After a commit: until the next `announce` or `tick`, entries may go to a majority only. */
+  economize(): void {
+    this.#leader?.economize();
   }
 
   /** Hands leadership to a voter once its log is equal; given up after an election's time. */
@@ -222,8 +217,7 @@ export class RaftNode {
       case 'timeoutNow':
         return this.#log.mayLead(this.#options) ? this.#stand(false, true) : undefined;
       case 'readReply':
-        this.#reads.push({ read: message.read, index: message.index });
-        return undefined;
+        return void this.#reads.push({ read: message.read, index: message.index });
       default:
         return this.#leader?.receive(message);
     }
@@ -264,6 +258,13 @@ export class RaftNode {
       this.#silence.end();
     }
     this.#send({ kind: 'voteReply', to: from, pre, granted }, granted ? term : own);
+    if (pre && !isRecent && this.#isNeededHeir()) this.#stand(true);
+  }
+
+  /** Its leader is silent and nobody wins without this node: it waits for no turn of a laggard. */
+  #isNeededHeir(): boolean {
+    return this.#leaderId !== undefined && !this.#isLed() && this.#log.mayLead(this.#options) &&
+      !isMajorityWithout(this.#log.latest.configuration, [this.#leaderId, this.id]);
   }
 
   #countVote({ from, pre, granted, term }: MessageOf<'voteReply'>): void {
@@ -383,8 +384,7 @@ export class RaftNode {
   }
 
   #isLed(): boolean {
-    if (this.#leader !== undefined) return true;
-    return this.#leaderId !== undefined && !this.#silence.isLong;
+    return this.#leader !== undefined || (this.#leaderId !== undefined && !this.#silence.isLong);
   }
 
   #isMember(): boolean {

@@ -203,15 +203,16 @@ export class RaftStore {
     }
   }
 
-  async #write(log: Log, { hardState, entries }: StoredRecord): Promise<void> {
+  /** Not `async`: V8 takes 90 ms to compile this with an `await` in its loop. */
+  #write(log: Log, { hardState, entries }: StoredRecord): Promise<void> {
     if (hardState !== undefined) log.append(encodeView(recordForm, { hardState, entries: [] }));
-    for (const [at, synced] of inParts(entries, sizeOf, AHEAD_BYTES_MAX).entries()) {
-      if (at > 0) await log.sync();
-      for (const part of inParts(synced, sizeOf, RECORD_BYTES_MAX)) {
-        log.append(encodeView(recordForm, { hardState: undefined, entries: part }));
-      }
+    const now = inParts(entries, sizeOf, AHEAD_BYTES_MAX)[0] ?? entries;
+    for (const part of inParts(now, sizeOf, RECORD_BYTES_MAX)) {
+      log.append(encodeView(recordForm, { hardState: undefined, entries: part }));
     }
-    await log.sync();
+    if (now.length === entries.length) return log.sync();
+    const rest = { hardState: undefined, entries: entries.slice(now.length) };
+    return log.sync().then(() => this.#write(log, rest));
   }
 
   /** RAFT-STORE-2: until the snapshot's file is replaced, the old log counts. */

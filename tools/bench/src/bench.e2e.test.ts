@@ -242,7 +242,7 @@ test.each([
   ['actors', 'threadring', 2, {
     erlang: 'apt-get install erlang-base', caf: 'apt-get install g++ libcaf-dev',
   }],
-  ['raft', 'propose-1', 1, { etcd: 'apt-get install etcd-server' }],
+  ['raft', 'propose-1', 2, { etcd: 'apt-get install etcd-server' }],
 ])('a peer of %s/%s that is not installed is a line that says how to install it', (
   suite, name, ours, peers,
 ) => {

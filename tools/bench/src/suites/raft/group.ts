@@ -21,20 +21,22 @@ export interface MemberReport {
 
 /** See the file's header. */
 export class Group {
+  readonly #quickSyncMs: number;
   readonly #folder: string;
   readonly #addresses: Readonly<Record<string, string>>;
   readonly #doors: ReadonlyMap<string, string>;
   readonly #running = new Map<string, ChildProcess>();
 
-  private constructor(folder: string, addresses: readonly string[]) {
+  private constructor(folder: string, addresses: readonly string[], quickSyncMs: number) {
+    this.#quickSyncMs = quickSyncMs;
     this.#folder = folder;
     this.#addresses = Object.fromEntries(IDS.map((id, at) => [id, addresses[at] ?? '']));
     this.#doors = new Map(IDS.map((id, at) => [id, addresses[IDS.length + at] ?? '']));
   }
 
-  static async start(folder: string): Promise<Group> {
+  static async start(folder: string, quickSyncMs = 0): Promise<Group> {
     const ports = await freePorts(2 * IDS.length);
-    const group = new Group(folder, ports.map((port) => `tcp://127.0.0.1:${port}`));
+    const group = new Group(folder, ports.map((port) => `tcp://127.0.0.1:${port}`), quickSyncMs);
     await Promise.all(IDS.map((id) => group.startMember(id)));
     return group;
   }
@@ -49,7 +51,10 @@ export class Group {
   }
 
   async startMember(id: string): Promise<void> {
-    const args = [id, join(this.#folder, id), JSON.stringify(this.#addresses), this.doorOf(id)];
+    const args = [
+      id, join(this.#folder, id), JSON.stringify(this.#addresses), this.doorOf(id),
+      String(this.#quickSyncMs),
+    ];
     const member = fork(MEMBER, args, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
     this.#running.set(id, member);
     await once(member, 'message');

@@ -3,7 +3,8 @@
  * commands of COMMAND_BYTES, one after the other; each is proposed by itself. Once it is committed
  * its ticket, the first four bytes, goes back; those of one turn go in one frame.
  *
- * Arguments: id, folder, and as JSON the addresses of all members and of this one's door.
+ * Arguments: id, folder, as JSON the addresses of all members, that of this one's door, and the
+ * storage's `quickSyncMs`.
  */
 import { raft } from '@ganglion/distribution';
 import { nodeRuntime, nodeStorage, tcpTransport } from '@ganglion/runtime';
@@ -12,7 +13,7 @@ import type { MemberReport } from './group.js';
 import { countSyncs } from './sync-count.js';
 import { COMMAND_BYTES, ELECTION, TICKET_BYTES } from './workload.js';
 
-const [id = '', root = '', membersText = '{}', door = ''] = process.argv.slice(2);
+const [id = '', root = '', membersText = '{}', door = '', quick] = process.argv.slice(2);
 const addresses = new Map(Object.entries(JSON.parse(membersText) as Record<string, string>));
 
 const syncs = await countSyncs();
@@ -23,7 +24,7 @@ const consensus = await raft({
   address: addresses.get(id) ?? '',
   addressOf: (other) => addresses.get(other),
   founders: [...addresses.keys()],
-  storage: nodeStorage({ root }),
+  storage: nodeStorage({ root, quickSyncMs: Number(quick) }),
   transport, clock, timers, random,
   tickMs: ELECTION.tickMs,
 });

@@ -12,6 +12,10 @@ const LIMIT_MS = 60_000;
 const SMALL_COMMANDS = 100;
 /** Both sides work for so long before the first sample; Node compiles as it goes. */
 const WARM_UP_MS = 5_000;
+/** Members are processes that do nothing else, which is what this option of storage is for. */
+const QUICK_SYNC_MS = 5;
+/** The peer that is the same group without it. */
+const DEFAULTS = 'ganglion-default';
 
 const time: Metric = {
   name: 'time',
@@ -44,18 +48,18 @@ function propose(inFlight: number, commands: number): BenchCase {
     suite: 'raft',
     name: `propose-${inFlight}`,
     samples: 7,
-    peers: ['etcd'],
+    peers: ['etcd', DEFAULTS],
     plan(size, peers) {
       const intended = size === 'small' ? SMALL_COMMANDS : commands;
       const warmUpMs = size === 'small' ? 0 : WARM_UP_MS;
       const metrics = [throughput('commands/s')];
-      const contestants: Contestant[] = [
-        {
-          subject: 'ganglion',
-          metrics,
-          start: ganglion('./propose-child.js', intended, inFlight, warmUpMs),
-        },
-      ];
+      const ours = (subject: string, quickSyncMs: number): Contestant => ({
+        subject,
+        metrics,
+        start: ganglion('./propose-child.js', intended, inFlight, warmUpMs, quickSyncMs),
+      });
+      const contestants = [ours('ganglion', QUICK_SYNC_MS)];
+      if (peers.includes(DEFAULTS)) contestants.push(ours(DEFAULTS, 0));
       if (peers.includes('etcd')) {
         const candidates = ['leader', 'all'].map((way) => ({
           setting: `clients of ${way}`,

@@ -63,7 +63,7 @@ export class ClusterNode implements Cluster {
 
   constructor(parts: ClusterNodeParts) {
     const { options, consensus, start, cluster, send, swim } = parts;
-    const log = new RegistryLog(options.storage, (change) => this.#follow(change));
+    const log = new RegistryLog(options.storage, (...news) => this.#follow(...news));
     this.#parts = parts;
     this.#log = log;
     this.ended = new Promise((resolve) => {
@@ -290,7 +290,9 @@ export class ClusterNode implements Cluster {
       const hasRaft = options.consensus === undefined;
       send(asked, { kind: 'join', node: start, address, asked, hasRaft, seekers: [] });
     } else if (this.#farewell.hasBegun || !isLed) {
-      send(asked, { kind: 'memberCheck', cluster, node: start, address, index });
+      // Most addresses of discovery may be those of nodes that are gone.
+      for (const to of new Set([asked, this.#others()[0]?.address ?? asked]))
+        send(to, { kind: 'memberCheck', cluster, node: start, address, index });
     }
   }
 
@@ -333,7 +335,7 @@ export class ClusterNode implements Cluster {
   }
 
   /** The log has changed who is a member. */
-  #follow({ kind, node }: RegistryChange): void {
+  #follow({ kind, node }: RegistryChange, isRestored: boolean): void {
     const { swim, start } = this.#parts;
     const isSelf = node.boot === start.boot;
     if (kind === 'joined') {
@@ -350,7 +352,8 @@ export class ClusterNode implements Cluster {
       return;
     }
     this.#roll.end(kind, node);
-    if (kind === 'left') this.#leavers.add(node);
+    const mayHaveLeft = isRestored && this.#log.registry.node(node.id) === undefined; // LEAVERS-2
+    if (kind === 'left' || mayHaveLeft) this.#leavers.add(node, this.#log.index);
     else this.#forgetStart(node);
   }
 

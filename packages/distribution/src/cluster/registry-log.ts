@@ -77,7 +77,7 @@ export async function requireNoLog(storage: Storage): Promise<void> {
 export class RegistryLog {
   readonly registry: Registry = new Registry();
   readonly #storage: Storage;
-  readonly #changed: (change: RegistryChange) => void;
+  readonly #changed: (change: RegistryChange, isRestored: boolean) => void;
   #index = 0;
   #changedIndex = 0;
   #digest: RegistryDigest | undefined;
@@ -94,8 +94,8 @@ export class RegistryLog {
   #failure: unknown;
   #failed: (error: unknown) => void = () => undefined;
 
-  /** @param changed told of each change, in the order of the log */
-  constructor(storage: Storage, changed: (change: RegistryChange) => void) {
+  /** @param changed told of each change, in the order of the log, and whether `restore` made it */
+  constructor(storage: Storage, changed: (change: RegistryChange, isRestored: boolean) => void) {
     this.#storage = storage;
     this.#changed = changed;
   }
@@ -150,7 +150,7 @@ export class RegistryLog {
     const changes = this.registry.restore(registry);
     this.#isBehind = false;
     this.#reach(index);
-    changes.forEach(this.#changed);
+    for (const change of changes) this.#changed(change, true);
     this.#restored();
   }
 
@@ -200,7 +200,7 @@ export class RegistryLog {
     if (changes.length > 0) this.#changedIndex = index;
     this.#reach(index);
     this.#unsavedBytes += bytes.length;
-    changes.forEach(this.#changed);
+    for (const change of changes) this.#changed(change, false);
     const isDue = index >= this.#savedIndex + SAVE_EVERY || this.#unsavedBytes >= SAVE_EVERY_BYTES;
     if (isDue || changes.length > 0) this.#save();
   }

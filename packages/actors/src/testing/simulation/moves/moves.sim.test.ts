@@ -49,6 +49,7 @@ const FAULTS = [
     what: 'MOVES-1: a name without its lease',
     seat: generous('name'),
     sentence: /does not reach the one actor of name after/,
+    seed: 2, // only some schedules show it
   },
   {
     what: 'MAIL-1: a link that delivers twice',
@@ -64,7 +65,7 @@ const FAULTS = [
   },
 ];
 
-test.for(FAULTS)('$what is found', LONG, async ({ seat, sentence }) => {
-  const { violations } = await simulateActors({ ...SMALL, seed: 1, breakage: { seat } });
+test.for(FAULTS)('$what is found', LONG, async ({ seat, sentence, seed = 1 }) => {
+  const { violations } = await simulateActors({ ...SMALL, seed, breakage: { seat } });
   expect(violations).toContainEqual(expect.stringMatching(sentence));
 });

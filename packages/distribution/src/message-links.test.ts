@@ -1,4 +1,5 @@
 import { memoryTransport } from '@ganglion/runtime';
+import type { ConnectionHandler } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 import { decode, encode, text } from './binary.js';
@@ -8,6 +9,7 @@ import { MessageLinks } from './message-links.js';
 function scene() {
   const time = virtualTime();
   const waiting = { slow: [] as Uint8Array[], quick: [] as Uint8Array[] };
+  const handlers = new Map<string, ConnectionHandler>();
   const links = new MessageLinks<string>({
     clock: time.clock,
     addressOf: (peer) => peer,
@@ -16,7 +18,8 @@ function scene() {
     receive: () => undefined,
     transport: {
       ...memoryTransport(),
-      connect: async (remote) => {
+      connect: async (remote, handler) => {
+        handlers.set(remote, handler);
         const frames = remote === 'slow' ? waiting.slow : waiting.quick;
         return {
           remote,
@@ -31,7 +34,7 @@ function scene() {
   });
   const leave = (peer: keyof typeof waiting): string[] =>
     waiting[peer].splice(0).map((frame) => decode(text, frame));
-  return { time, waiting, links, leave };
+  return { time, waiting, handlers, links, leave };
 }
 
 it('the first four messages wait for a connection', async () => {
@@ -61,4 +64,14 @@ it('TRANSPORT-1: the memory of a frame is used again only when that has left', a
   expect([leave('slow'), leave('quick')]).toEqual([['first', 'second'], ['second', 'third']]);
   links.send('quick', 'again');
   expect(decode(text, first ?? new Uint8Array())).toBe('again');
+});
+
+it('a connection that is lost with frames in it holds no memory back', async () => {
+  const { time, waiting, handlers, links } = scene();
+  links.send('slow', 'first');
+  await time.run(0);
+  handlers.get('slow')?.onClose(new Error('lost'));
+  links.send('quick', 'again');
+  await time.run(0);
+  expect(waiting.slow.map((frame) => decode(text, frame))).toEqual(['again']);
 });

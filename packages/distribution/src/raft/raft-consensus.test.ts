@@ -56,6 +56,14 @@ async function founded(founders: readonly string[], options = {}) {
   return { members, group, member, leader, pass, time };
 }
 
+it('a leader that stops right after a commit leaves no timer', async () => {
+  const { member, leader, time } = await founded(['a']);
+  const only = member(await leader());
+  await only.propose(bytes('last'));
+  await only.stop();
+  expect(time.pending).toBe(0);
+});
+
 it('commits while its snapshot waits for the disk', async () => {
   const storage = memoryStorage();
   const replace = storage.replace.bind(storage);

@@ -13,8 +13,10 @@ function invalid(message: string): DistributionError {
   return new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
 }
 
-/** @throws DistributionError DISTRIBUTION_OPTION_INVALID for a key that is not known. */
+/** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it is an object of known keys. */
 export function refuseUnknownKeys(owner: string, given: object, known: readonly string[]): void {
+  if (typeof given !== 'object' || given === null)
+    throw invalid(`${owner}: the options must be an object; known are ${known.join(', ')}`);
   for (const key of Object.keys(given)) {
     if (!known.includes(key)) {
       throw invalid(`${owner}: unknown option ${key}; known are ${known.join(', ')}`);

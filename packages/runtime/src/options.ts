@@ -34,3 +34,8 @@ export function requireInteger(name: string, value: unknown, range: IntegerRange
     throw invalid(`${name} is ${String(value)}, must be an integer ${range.min} to ${range.max}`);
   }
 }
+
+/** @throws RuntimeError RUNTIME_OPTION_INVALID unless `value` is a text. */
+export function requirePath(name: string, value: unknown): void {
+  if (typeof value !== 'string') throw invalid(`${name} is ${String(value)}, must be a path`);
+}

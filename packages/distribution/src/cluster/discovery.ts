@@ -18,8 +18,10 @@ export const SEEDS_MAX = 64;
 
 const NO_SEEDS = 'nobody: give this node seeds, or have it found the cluster if there is none yet';
 
-/** A fixed list. */
+/** A fixed list. @throws DistributionError DISTRIBUTION_OPTION_INVALID for anything else */
 export function seeds(addresses: readonly string[]): Discovery {
+  if (!Array.isArray(addresses) || addresses.some((address) => typeof address !== 'string'))
+    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'seeds must be a list of addresses');
   const list = Object.freeze([...addresses]);
   const name = list.length > 0 ? `the seeds ${list.map(withoutLogin).join(', ')}` : NO_SEEDS;
   return { name, find: async () => list };

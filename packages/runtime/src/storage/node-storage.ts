@@ -10,7 +10,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 
 import type { LockAttempt, Log, Storage } from '../contract.js';
 import { RuntimeError, textOf } from '../errors.js';
-import { requireInteger } from '../options.js';
+import { requireInteger, requirePath } from '../options.js';
 import { isMissing, nodeFiles } from './files.js';
 import type { Files, OpenMode } from './files.js';
 import type { OpenFile } from './open-file.js';
@@ -262,6 +262,7 @@ export function storageOn(
   processes: Processes = nodeProcesses,
 ): Storage {
   const { root, quickSyncMs = 0, ...limits } = options;
+  requirePath('root', root);
   requireInteger('quickSyncMs', quickSyncMs, { min: 0, max: 100 });
   return new NodeStorage({ root, quickSyncMs }, resolveStorageLimits(limits), files, processes);
 }

@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { seeds } from './cluster/discovery.js';
+import { resolveSingleOptions } from './single/options.js';
+
+const refusal = (text: string): unknown => expect.objectContaining({
+  code: 'DISTRIBUTION_OPTION_INVALID', message: expect.stringContaining(text),
+});
+
+it.each([undefined, null, 'a'])('%o in the place of options is refused', (given) => {
+  expect(() => resolveSingleOptions(given as never))
+    .toThrow(refusal('single: the options must be an object; known are id,'));
+});
+
+it.each([['tcp://127.0.0.1:7000'], [[7_000]], [undefined]])('%o is no list of seeds', (given) => {
+  expect(() => seeds(given as never)).toThrow(refusal('seeds must be a list of addresses'));
+});

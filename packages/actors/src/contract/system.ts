@@ -254,7 +254,8 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    * name that nobody has waits that long. What waits at its own actors does not go back to other
    * nodes.
    * @throws ActorsError ACTORS_UNREACHABLE if nobody can decide that now; the system goes on then,
-   *   and fails if the cluster decides it later
+   *   and fails if the cluster decides it later. Also if it has left, but its vote may still be
+   *   needed: then it runs no singletons or shards, and fails when it is let go
    */
   leave(): Promise<void>;
   /**

@@ -38,8 +38,9 @@ export class Admission {
   /**
    * Lets a node in, if there is a leader. Resolves with why it cannot be a member, or with
    * undefined if it is one or nothing is decided yet.
+   * @param isOwn it is this node: if it leads, the group counts on no other disk of its id
    */
-  async admit(node: NodeStart): Promise<string | undefined> {
+  async admit(node: NodeStart, isOwn: boolean = false): Promise<string | undefined> {
     const { consensus, log } = this.#parts;
     const { boot } = node;
     const isBusy = this.#admitting.has(boot) || this.#admitting.size >= ADMITTING_MAX;
@@ -50,7 +51,8 @@ export class Admission {
     try {
       await consensus.read();
       await log.reached(consensus.status().committedIndex);
-      if (this.#mustWait(node)) return undefined;
+      const leads = isOwn && this.#parts.hasRaft && consensus.status().role === 'leader';
+      if (!leads && this.#mustWait(node)) return undefined;
       // Not left to the log: if the old disk's removal came first there, the new one would be in
       // before the group has let go of its id, and would vote without what it had promised.
       const refusal = log.registry.refusal(node);

@@ -7,6 +7,10 @@
  *   without a majority, those who meet first would else remove whom they had yet to hear again.
  * CARETAKER-2: a silent start that has not become a member is forgotten without a decision, and by
  *   the leader alone: another node may have yet to read of its join.
+ * CARETAKER-3: a full group takes the new one in before it lets the old one go, or three voters
+ *   would be one in between.
+ * CARETAKER-4: a leader that has left goes on with all this while it waits for an heir. It does not
+ *   remove the last member, who would come back to a cluster that has ended.
  */
 import type { Consensus, MemberChange } from '../contract.js';
 import type { SwimTimings } from '../membership/options.js';
@@ -33,14 +37,16 @@ export interface CaretakerParts {
   readonly votersMax: number;
 }
 
-/** See the file's header. One thing at a time. */
+type Work = 'duty' | 'handOver';
+
+/** See the file's header. One thing at a time, but for CARETAKER-4. */
 export class Caretaker {
   readonly #parts: CaretakerParts;
   /** Since when this leader waits for members that nobody has met, by their boot. */
   #unmet = new Map<string, number>();
   /** From when on this leader removes members. */
   #removesMs: number | undefined;
-  #isBusy = false;
+  readonly #underWay = new Set<Work>();
 
   constructor(parts: CaretakerParts) {
     this.#parts = parts;
@@ -57,7 +63,7 @@ export class Caretaker {
     this.#removesMs ??=
       nowMs + suspicionTimeoutMs(timings.suspicionFactor, registry.size, timings.probeIntervalMs);
     const silent = this.#silent(nowMs);
-    if (this.#isBusy || !isCurrent()) return;
+    if (this.#underWay.has('duty') || !isCurrent()) return;
     const change = this.#change();
     if (silent !== undefined && nowMs >= this.#removesMs) {
       this.#do(consensus.read().then(async () => {
@@ -69,16 +75,21 @@ export class Caretaker {
       this.#do(consensus.read().then(() => {
         if (isCurrent()) for (const id of this.#strangers()) forget(id);
       }));
-    } else if (change !== undefined) this.#do(consensus.changeMembers(change));
+    } else if (change !== undefined) this.#ask(change);
+  }
+
+  #ask(change: MemberChange): void {
+    const { consensus } = this.#parts;
+    const isOwn = 'remove' in change && change.remove === consensus.status().leader;
+    const work = isOwn ? 'handOver' : 'duty';
+    if (!this.#underWay.has(work)) this.#do(consensus.changeMembers(change), work);
   }
 
   /** A failure is no news: the next tick finds what is still to be done. */
-  #do(work: Promise<unknown>): void {
-    this.#isBusy = true;
-    const end = (): void => {
-      this.#isBusy = false;
-    };
-    work.then(end, end);
+  #do(done: Promise<unknown>, work: Work = 'duty'): void {
+    this.#underWay.add(work);
+    const end = (): void => void this.#underWay.delete(work);
+    done.then(end, end);
   }
 
   /** A member to remove. */
@@ -87,7 +98,7 @@ export class Caretaker {
     const nodes = registry.nodes();
     const unmet = nodes.filter((node) => !isMet(node));
     this.#unmet = new Map(unmet.map(({ boot }) => [boot, this.#unmet.get(boot) ?? nowMs]));
-    return nodes.find((node) => this.#isSilent(node, nowMs));
+    return nodes.length > 1 ? nodes.find((node) => this.#isSilent(node, nowMs)) : undefined;
   }
 
   #isSilent(node: RegisteredNode, nowMs: number): boolean {
@@ -102,7 +113,7 @@ export class Caretaker {
     return [...due].filter(([id, start]) => registry.node(id)?.start !== start).map(([id]) => id);
   }
 
-  /** Of the group: who went goes first, so that nobody waits for the dead; but never the last. */
+  /** Of the group: who went goes before it grows, so that nobody waits for the dead. */
   #change(): MemberChange | undefined {
     const { consensus, registry, isAlive, votersMax } = this.#parts;
     const members = consensus.members();
@@ -110,12 +121,20 @@ export class Caretaker {
     const allGone = members.filter((id) => registry.node(id) === undefined);
     // The leader last: it would hand the group to another that went.
     const gone = allGone.find((id) => id !== leader) ?? allGone.at(0);
-    if (gone !== undefined && registry.size > 0 && members.length > 1) return { remove: gone };
+    if (gone !== undefined) {
+      const hasHeir = members.some((id) => !allGone.includes(id) && isAlive(id));
+      const first = members.length === votersMax || !hasHeir ? this.#addition(members) : undefined;
+      return first ?? (registry.size > 0 && members.length > 1 ? { remove: gone } : undefined);
+    }
     if (members.length > votersMax) {
       const excess = members.find((id) => !isAlive(id)) ?? members.findLast((id) => id !== leader);
       return excess === undefined ? undefined : { remove: excess };
     }
-    if (members.length === votersMax && gone === undefined) return undefined;
+    return members.length < votersMax ? this.#addition(members) : undefined;
+  }
+
+  #addition(members: readonly string[]): MemberChange | undefined {
+    const { registry, isAlive } = this.#parts;
     const missing = registry.nodes().find(({ id }) => !members.includes(id) && isAlive(id));
     return missing === undefined ? undefined : { add: missing.id };
   }

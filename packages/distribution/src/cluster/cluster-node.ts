@@ -17,6 +17,7 @@ import { Admission } from './admission.js';
 import { Caretaker } from './caretaker.js';
 import type { Cluster } from './cluster.js';
 import { Comeback } from './comeback.js';
+import { Departure } from './departure.js';
 import { ASK_MS } from './entrance.js';
 import { Farewell } from './farewell.js';
 import { Leavers } from './leavers.js';
@@ -42,6 +43,7 @@ export class ClusterNode implements Cluster {
   readonly #caretaker: Caretaker;
   readonly #leavers: Leavers;
   readonly #farewell: Farewell;
+  readonly #departure: Departure;
   readonly #board = new LoadBoard();
   readonly #reporter: LoadReporter;
   readonly #check: RegistryCheck;
@@ -50,11 +52,6 @@ export class ClusterNode implements Cluster {
   readonly #due = new Map<string, number>();
   readonly #heardMs = new Map<string, number>();
   #self: RegisteredNode | undefined;
-  #isLeaving = false;
-  /** It is no member any more. */
-  #isOver = false;
-  #onOver: () => void = () => undefined;
-  #left: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
   readonly ended: Promise<Error | undefined>;
   #onEnded: (reason: Error | undefined) => void = () => undefined;
@@ -80,6 +77,13 @@ export class ClusterNode implements Cluster {
     this.#search = new Search(parts);
     this.#leavers = new Leavers(consensus);
     this.#farewell = new Farewell(parts, log.registry);
+    this.#departure = new Departure({
+      ...parts,
+      farewell: this.#farewell,
+      onOver: (kind) => this.#self && this.#roll.end(kind, this.#self),
+      close: () => this.#stop(undefined),
+      fail: (reason) => this.#fail(reason),
+    });
     this.#reporter = new LoadReporter({
       ...options,
       boot: start.boot,
@@ -189,28 +193,7 @@ export class ClusterNode implements Cluster {
   }
 
   leave(): Promise<void> {
-    return (this.#left ??= this.#leave().finally(() => (this.#left = undefined)));
-  }
-
-  async #leave(): Promise<void> {
-    const { start, consensus } = this.#parts;
-    const { id, boot } = start;
-    await consensus.read(); // or the decision might be made much later, when it is unwanted
-    this.#isLeaving = true;
-    try {
-      const command = encodeCommand({ kind: 'leave', id, boot });
-      // The group may let go of this node before it has told it of the entry.
-      const reached = consensus.propose(command).then((index) => this.#log.reached(index));
-      await Promise.race([reached, new Promise<void>((resolve) => (this.#onOver = resolve))]);
-    } catch (error) {
-      // A snapshot, or another member, may tell of the decision instead of its entry.
-      const isCommitted =
-        error instanceof DistributionError && error.code === 'DISTRIBUTION_OUTCOME_UNKNOWN';
-      this.#isLeaving = isCommitted || this.#isOver;
-      if (!this.#isLeaving) throw error;
-    }
-    await this.#farewell.wait();
-    await this.stop();
+    return this.#departure.leave();
   }
 
   /** Resolves when its registry is on disk. */
@@ -218,17 +201,15 @@ export class ClusterNode implements Cluster {
     return this.#log.saved();
   }
 
-  async stop(): Promise<void> {
-    const withdrawn = this.#farewell.withdraw();
-    if (withdrawn !== undefined) await withdrawn;
-    await this.#stop(undefined);
+  stop(): Promise<void> {
+    return this.#departure.stop();
   }
 
   receive(message: ClusterMessage): void {
     const { cluster, start, options } = this.#parts;
     if (this.#stopping !== undefined) return;
     if (message.kind === 'join') void this.#admission.join(message);
-    else if (message.kind === 'earlierStarts' && message.boot === start.boot) this.#end();
+    else if (message.kind === 'earlierStarts' && message.boot === start.boot) this.#departure.end();
     else if (message.kind === 'refused' && message.boot === start.boot) {
       this.#refuse(message.reason);
     } else if (!('cluster' in message) || message.cluster !== cluster) return;
@@ -237,7 +218,7 @@ export class ClusterNode implements Cluster {
     else if (message.kind === 'joined') this.#log.restore(message.snapshot);
     else if (message.kind === 'noMember' && message.boot === start.boot) {
       if (this.#farewell.hasBegun) this.#farewell.end();
-      else this.#end();
+      else this.#departure.end();
     } else if (message.kind === 'swim') {
       const { from } = message.message;
       const nowMs = options.clock.monotonicMs();
@@ -279,14 +260,14 @@ export class ClusterNode implements Cluster {
     const { isBehind, index } = this.#log;
     const isLed = consensus.status().leader !== undefined;
     if (isWaiting && !isBehind && isLed) {
-      void this.#admission.admit(start).then((reason) => {
+      void this.#admission.admit(start, true).then((reason) => {
         if (reason !== undefined) this.#refuse(reason);
       });
       return;
     }
     const asked = this.#anybody();
     if (asked === undefined) return;
-    if (isWaiting || isBehind) {
+    if (isWaiting || (isBehind && !this.#farewell.hasBegun)) {
       const hasRaft = options.consensus === undefined;
       send(asked, { kind: 'join', node: start, address, asked, hasRaft, seekers: [] });
     } else if (this.#farewell.hasBegun || !isLed) {
@@ -323,7 +304,7 @@ export class ClusterNode implements Cluster {
 
   #hearOf({ kind, id, incarnation }: SwimEvent): void {
     const node = this.#log.registry.node(id);
-    if (id === this.#parts.options.id && kind === 'removed') this.#end();
+    if (id === this.#parts.options.id && kind === 'removed') this.#departure.end();
     // It is told once, perhaps before this node has read of that start's join.
     else if (kind === 'removalDue') this.#due.set(id, startOf(incarnation));
     else {
@@ -348,7 +329,7 @@ export class ClusterNode implements Cluster {
     this.#heardMs.delete(node.id);
     this.#board.forget(node.id);
     if (isSelf) {
-      this.#end(kind);
+      this.#departure.end(kind);
       return;
     }
     this.#roll.end(kind, node);
@@ -364,20 +345,6 @@ export class ClusterNode implements Cluster {
 
   #forget(id: string): void {
     this.#act((swim, nowMs) => swim.remove(id, nowMs));
-  }
-
-  /** This node is no member any more. One that leaves stays until the others let it go. */
-  #end(kind: 'left' | 'removed' = 'removed'): void {
-    if (this.#isOver) return; // the log, gossip and other members may all say so
-    this.#isOver = true;
-    if (this.#self !== undefined) this.#roll.end(kind, this.#self);
-    if (this.#isLeaving) return this.#onOver();
-    const { id, cluster } = this.#parts.options;
-    const reason = new DistributionError('DISTRIBUTION_STOPPED',
-      `the cluster ${cluster} has removed ${id}: start it again to join anew`);
-    // A leave that was rejected has taken effect after all: the others may need this node's vote.
-    if (kind === 'left') void this.#farewell.wait().then(() => this.#fail(reason));
-    else this.#fail(reason);
   }
 
   /** Stops by itself; whoever calls `stop` hears of what goes wrong with that. */

@@ -14,6 +14,7 @@ import { Entrance } from './entrance.js';
 import { decodeMessage, encodeMessage } from './messages.js';
 import type { ClusterMessage, RegistryDigest } from './messages.js';
 import { NodeDisk } from './node-disk.js';
+import type { ClusterNodeParts } from './node-parts.js';
 import type { ClusterOptions, ResolvedClusterOptions } from './options.js';
 import { foundersOf, resolveClusterOptions } from './options.js';
 import { boundByQuorum } from './quorum-bound.js';
@@ -55,8 +56,8 @@ export interface Cluster {
   onChange(listener: (event: ClusterEvent) => void): () => void;
   /**
    * Leaves for good, by a decision of the cluster, and stops. The same node may join again later.
-   * @throws DistributionError DISTRIBUTION_NO_QUORUM if nobody can decide; then the node goes on,
-   *   and stops by itself if the decision is made later
+   * @throws DistributionError DISTRIBUTION_NO_QUORUM if nobody can decide, or the others may still
+   *   need its vote; then the node goes on, and stops by itself if it is let go later
    */
   leave(): Promise<void>;
   /**
@@ -68,6 +69,7 @@ export interface Cluster {
    * Stops without leaving: the others take this for a silence. A restart in time comes back as the
    * same member under another number. Its places in line for leases are given up first, and
    * releases under way are finished, which takes half a second at most. Stopping twice is allowed.
+   * A `leave` under way gets up to 3 s more, if the others need this node's vote.
    */
   stop(): Promise<void>;
 }
@@ -105,6 +107,12 @@ function othersOf(swim: SwimNode): Pick<RaftOptions, 'addressOf' | 'isAlive' | '
     contacts: () => swim.members().filter((other) => other.state === 'alive' && other.id !== id)
       .map((other) => other.id),
   };
+}
+
+/** Only a group of the nodes themselves has a part in a node's farewell. */
+function partingFrom(log: Consensus): Pick<ClusterNodeParts, 'withdraw' | 'isNeeded'> {
+  const own = log instanceof RaftConsensus ? log : undefined;
+  return { withdraw: () => own?.withdraw(), isNeeded: () => own?.isNeeded === true };
 }
 
 /** The consensus that `options` make, if that comes by `endMs`. One that is late is stopped. */
@@ -186,7 +194,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     start: disk.start,
     port, swim, consensus, shared, seedList, send,
     sendAll: (peers, message) => links.sendAll(peers, message),
-    withdraw: () => (log instanceof RaftConsensus ? log.withdraw() : undefined),
+    ...partingFrom(log),
     close: () => ends.run(),
   });
   receiver = node;
@@ -201,7 +209,8 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
  * @throws DistributionError DISTRIBUTION_OPTION_INVALID, DISTRIBUTION_STORAGE_IN_USE,
  *   DISTRIBUTION_NODE_CORRUPT; DISTRIBUTION_CLUSTER_UNREACHABLE if nobody is found in `joinMs`;
  *   DISTRIBUTION_NO_QUORUM if nobody can decide in that time; DISTRIBUTION_JOIN_REFUSED,
- *   DISTRIBUTION_CLUSTER_DIFFERS, DISTRIBUTION_PROTOCOL_DIFFERS, DISTRIBUTION_ID_TAKEN
+ *   DISTRIBUTION_CLUSTER_DIFFERS, DISTRIBUTION_PROTOCOL_DIFFERS, DISTRIBUTION_ID_TAKEN;
+ *   DISTRIBUTION_STOPPED if it is removed while it joins
  * @throws RuntimeError RUNTIME_TRANSPORT_ADDRESS if the address is malformed or taken
  */
 export async function joinCluster(options: ClusterOptions): Promise<Cluster> {

@@ -9,8 +9,9 @@
  * FAREWELL-3: so it is with a node that stops without leaving, if that is decided in WITHDRAW_MS.
  * FAREWELL-4: a release that is under way takes effect with that decision. A node that holds a
  *   lease waits for one too: the lease may have come so late that its release is yet to be called.
+ * FAREWELL-5: a voter does not go while the others may be no majority: nobody could lead again.
  */
-import type { Timer } from '@ganglion/runtime/contract';
+import { atMost } from './at-most.js';
 import type { ClusterNodeParts } from './node-parts.js';
 import type { Registry } from './registry.js';
 
@@ -23,7 +24,9 @@ const WITHDRAW_MS = 500;
 export class Farewell {
   readonly #parts: ClusterNodeParts;
   readonly #registry: Registry;
-  #wait: { readonly limit: Timer; readonly resolve: () => void } | undefined;
+  #hasBegun = false;
+  #hasEnded = false;
+  readonly #waits = new Set<() => void>();
   /** When another node was last seen to be a member. */
   #accompaniedMs = -Infinity;
 
@@ -33,40 +36,46 @@ export class Farewell {
   }
 
   get hasBegun(): boolean {
-    return this.#wait !== undefined;
+    return this.#hasBegun;
   }
 
-  async wait(): Promise<void> {
-    const { clock, timers, quorumMs } = this.#parts.options;
-    if (this.#isAllOver(clock.monotonicMs())) return;
-    void this.#parts.withdraw();
+  /** For `quorumMs` at most. False if the node has to stay (FAREWELL-5). */
+  async wait(): Promise<boolean> {
+    const { withdraw, isNeeded, options: { clock, timers, quorumMs } } = this.#parts;
+    if (this.#hasEnded || this.#isAllOver(clock.monotonicMs())) return true;
+    if (!this.#hasBegun) void withdraw();
+    this.#hasBegun = true;
     await new Promise<void>((resolve) => {
-      this.#wait = { limit: timers.after(quorumMs, resolve), resolve };
+      const end = (): void => {
+        limit.cancel();
+        this.#waits.delete(end);
+        resolve();
+      };
+      const limit = timers.after(quorumMs, end);
+      this.#waits.add(end);
     });
+    return this.#hasEnded || !this.#isAccompanied || !isNeeded();
   }
 
   /** See FAREWELL-3. Undefined if it has nothing to do with leases. */
   withdraw(): Promise<void> | undefined {
     const { withdraw, options: { timers } } = this.#parts;
     const decided = withdraw();
-    return decided && new Promise((resolve) => {
-      const limit = timers.after(WITHDRAW_MS, resolve);
-      void decided.then(() => {
-        limit.cancel();
-        resolve();
-      });
-    });
+    return decided && atMost(timers, WITHDRAW_MS, decided);
   }
 
   tick(nowMs: number): void {
-    const own = this.#registry.has(this.#parts.start) ? 1 : 0;
-    if (this.#registry.size > own) this.#accompaniedMs = nowMs;
-    if (this.#isAllOver(nowMs)) this.end();
+    if (this.#isAccompanied) this.#accompaniedMs = nowMs;
+    if (this.#hasBegun && this.#isAllOver(nowMs)) this.end();
   }
 
   end(): void {
-    this.#wait?.limit.cancel();
-    this.#wait?.resolve();
+    this.#hasEnded = true;
+    for (const end of this.#waits) end();
+  }
+
+  get #isAccompanied(): boolean {
+    return this.#registry.size > (this.#registry.has(this.#parts.start) ? 1 : 0);
   }
 
   #isAllOver(nowMs: number): boolean {

@@ -1,25 +1,12 @@
 /** Nodes that leave while others come or go. No machine fails, and so the cluster must not. */
 import { expect, it, vi } from 'vitest';
-import { ClusterMachines } from '../fixtures/cluster-machines.js';
-import type { Cluster } from './cluster.js';
+import { started } from '../fixtures/cluster-machines.js';
 import { seeds } from './discovery.js';
-import type { ClusterOptions } from './options.js';
 
 vi.setConfig({ testTimeout: 30_000 });
 
 /** Far less than `quorumMs`, after which a node goes that nobody has let go. */
 const LEAVE_MS = 4_000;
-
-/** A cluster of these nodes that has come to rest; the first leads. */
-async function started(ids: readonly string[], options: Partial<ClusterOptions> = {}) {
-  const machines = new ClusterMachines(options);
-  const nodes: Cluster[] = [];
-  for (const id of ids) {
-    nodes.push(await machines.pass(machines.join(id, { bootstrap: id === ids[0] })));
-  }
-  await machines.time.run(3_000);
-  return { machines, nodes };
-}
 
 it('CLUSTER-C2: an observer takes the place of the only voter', async () => {
   const { machines, nodes: [a, b] } = await started(['a', 'b'], { votersMax: 1 });

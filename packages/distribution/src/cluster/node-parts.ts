@@ -23,6 +23,8 @@ export interface ClusterNodeParts {
   readonly sendAll: (addresses: readonly string[], message: ClusterMessage) => void;
   /** Gives up its places among those who wait for leases; resolves when that is decided. */
   readonly withdraw: () => Promise<unknown> | undefined;
+  /** Whether the others may be unable to decide without this node's vote. */
+  readonly isNeeded: () => boolean;
   /** Ends what this node was made with. */
   readonly close: () => Promise<void>;
 }

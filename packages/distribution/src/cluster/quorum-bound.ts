@@ -1,4 +1,9 @@
-/** A consensus whose calls fail when there is no leader, instead of waiting for one. */
+/**
+ * A consensus whose calls fail when there is no leader, instead of waiting for one.
+ *
+ * QUORUM-BOUND-1: an observer knows of the leader through others. While calls wait it tries by a
+ *   read whether it reaches that itself.
+ */
 import type { Clock, Timer, Timers } from '@ganglion/runtime/contract';
 import type { Consensus, Lease, MemberChange } from '../contract.js';
 import { DistributionError } from '../errors.js';
@@ -15,12 +20,17 @@ export interface QuorumBoundOptions {
 const LOOKS = 8;
 
 class QuorumBound extends ConsensusFacade {
+  readonly #inner: Consensus;
   readonly #options: QuorumBoundOptions;
   #timer: Timer | undefined;
   #ledMs = 0;
+  /** When the last such read began, or calls began to wait. */
+  #triedMs = 0;
+  #isTrying = false;
 
   constructor(consensus: Consensus, options: QuorumBoundOptions) {
     super(consensus);
+    this.#inner = consensus;
     this.#options = options;
   }
 
@@ -49,6 +59,7 @@ class QuorumBound extends ConsensusFacade {
   async #watch<T>(call: Promise<T>): Promise<T> {
     if (this.#timer === undefined) {
       this.#ledMs = this.#options.clock.monotonicMs();
+      this.#triedMs = this.#ledMs;
       this.#look();
     }
     return call;
@@ -58,13 +69,29 @@ class QuorumBound extends ConsensusFacade {
     const { clock, timers, quorumMs } = this.#options;
     this.#timer = undefined;
     const nowMs = clock.monotonicMs();
-    if (this.status().leader !== undefined) this.#ledMs = nowMs;
+    const { leader, role } = this.status();
+    if (leader !== undefined) this.#ledMs = nowMs;
     if (nowMs - this.#ledMs >= quorumMs) {
       this.endCalls(new DistributionError('DISTRIBUTION_NO_QUORUM',
         `there has been no leader for ${quorumMs} ms: a majority of the voters is out of reach; ` +
         'whether the call takes effect later is unknown'));
-    }
+    } else if (role === 'observer' && this.pending > 0) this.#try(nowMs);
     if (this.pending > 0) this.#timer = timers.after(quorumMs / LOOKS, () => this.#look());
+  }
+
+  #try(nowMs: number): void {
+    const { quorumMs } = this.#options;
+    const sinceMs = nowMs - this.#triedMs;
+    if (this.#isTrying && sinceMs >= quorumMs) {
+      this.endCalls(new DistributionError('DISTRIBUTION_NO_QUORUM',
+        `no leader has answered this node for ${quorumMs} ms; ` +
+        'whether the call takes effect later is unknown'));
+    } else if (!this.#isTrying && sinceMs >= quorumMs / 2) {
+      this.#isTrying = true;
+      this.#triedMs = nowMs;
+      const end = (): void => void (this.#isTrying = false);
+      this.#inner.read().then(end, end);
+    }
   }
 }
 

@@ -14,7 +14,7 @@ import { requireChange } from '../options.js';
 import { Announcements } from './announcements.js';
 import { attempt } from './attempt.js';
 import { Changes } from './changes.js';
-import { membersOf } from './configuration.js';
+import { isMajorityWithout, isVoter, membersOf } from './configuration.js';
 import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js';
 import { Electorate } from './electorate.js';
 import { commandForm, encodeGroup, savedGroupForm } from './forms.js';
@@ -147,6 +147,14 @@ export class RaftConsensus implements Consensus {
     if (this.#held.size === 0 && !this.#submissions.concernsLeases) return undefined;
     this.#submissions.endClaims(this.#withdrawn);
     return this.#submit({ kind: 'withdraw', kept: this.#held.epochs }).catch(() => undefined);
+  }
+
+  /** Whether this member votes, and the others that it takes for alive are no majority. */
+  get isNeeded(): boolean {
+    const now = this.#configuration;
+    const { id, isAlive } = this.#options;
+    const absent = membersOf(now).filter((member) => member === id || !isAlive(member));
+    return isVoter(now, id) && !isMajorityWithout(now, absent);
   }
 
   members(): readonly string[] {

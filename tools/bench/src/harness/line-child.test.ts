@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { BenchError } from '../errors.js';
 import type { Running, Skipped } from './bench-case.js';
 import { startLineChild } from './line-child.js';
@@ -35,6 +35,29 @@ test('one reading for each sample, then it ends with its standard input', async 
   expect(await child.sample()).toEqual({ ...reading, figures: { n: 1 } });
   await child.close();
   await child.close();
+});
+
+describe.runIf(process.platform === 'linux')('a child that spins after its reading', () => {
+  /** Milliseconds that it had left to spin when the sample was over. */
+  async function spinLeft(spinMs: number): Promise<number> {
+    const child = await startRunning(`${ON_LINE} {
+      const figures = { until: Date.now() + ${spinMs} };
+      console.log(JSON.stringify({ seconds: 1, cpuSeconds: 1, completed: 1, check: '', figures }));
+      while (Date.now() < figures.until);
+    })`);
+    const { figures } = await child.sample();
+    const left = figures['until'] - Date.now();
+    await child.close();
+    return left;
+  }
+
+  test('is waited for', async () => {
+    expect(await spinLeft(300)).toBeLessThanOrEqual(0);
+  });
+
+  test('is not waited for without end', async () => {
+    expect(await spinLeft(3_000)).toBeGreaterThan(0);
+  });
 });
 
 test('a child may say that it is not installed', async () => {

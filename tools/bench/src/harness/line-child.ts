@@ -5,6 +5,7 @@
  * 2. For each line on its standard input it runs one sample and prints one reading.
  * 3. It ends when its standard input ends, so it outlives neither `close` nor this process.
  * 4. One sample is asked for at a time; each has a time limit.
+ * 5. A line is passed on when the child's threads have come to rest, or a second later.
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
@@ -12,6 +13,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { BenchError } from '../errors.js';
 import type { Reading, Running, Skipped } from './bench-case.js';
+import { awaitIdle } from './idle.js';
 
 /** How a contestant's process is started. */
 export interface ChildCommand {
@@ -27,6 +29,7 @@ export interface ChildCommand {
 
 const STDERR_BYTES_MAX = 4_096;
 const CLOSE_LIMIT_MS = 5_000;
+const IDLE_LIMIT_MS = 1_000;
 
 interface Pipe {
   readonly child: ChildProcessWithoutNullStreams;
@@ -90,6 +93,7 @@ function openPipe(options: ChildCommand): Pipe {
         const late = `${name} took over ${limitMs} ms for ${what}: ${lastWords(stderr)}`;
         return new BenchError('BENCH_CHILD_FAILED', late);
       });
+      if (child.pid !== undefined) await awaitIdle(child.pid, IDLE_LIMIT_MS);
       return parseLine(line, name);
     },
   };

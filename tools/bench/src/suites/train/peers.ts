@@ -14,6 +14,11 @@ const LIMIT_MS = 120_000;
 
 /** OpenBLAS 0.3.21 does not recognise newer AVX-512 processors, and then runs AVX2 code. */
 const AVX512 = { OPENBLAS_CORETYPE: 'SkylakeX', ATEN_CPU_CAPABILITY: 'avx512' };
+/**
+ * OpenMP and OpenBLAS each have threads, which by default spin on the cores that the others need.
+ * The best of seven settings on two cores of Zen 3: 3.7 times the speed of none.
+ */
+const SHORT_SPINS = { GOMP_SPINCOUNT: '3000', OPENBLAS_THREAD_TIMEOUT: '18' };
 
 /** What is trained, and how much of it. */
 export interface Training {
@@ -48,6 +53,7 @@ async function startPytorch(
       OPENBLAS_NUM_THREADS: String(threads),
       OMP_NUM_THREADS: String(threads),
       ...(best && hasAvx512() ? AVX512 : {}),
+      ...(best && threads > 1 ? SHORT_SPINS : {}),
     },
     limitMs: LIMIT_MS,
   });

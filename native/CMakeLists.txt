@@ -27,6 +27,9 @@ set(levels scalar)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
   list(APPEND levels avx2 avx512 avx512bf16)
   set(avx2_flags -mavx2 -mfma)
+  # Else gcc clears the description of each tile with `rep stos`, which Zen 3 is slow to begin.
+  list(APPEND avx2_flags
+    "$<$<CXX_COMPILER_ID:GNU>:-mmemset-strategy=vector_loop:512:noalign,libcall:-1:noalign>")
   # gcc's own AVX-512 header reads a vector before writing it, on purpose.
   set(avx512_flags -mavx512f -Wno-uninitialized -Wno-maybe-uninitialized)
   set(avx512bf16_flags ${avx512_flags} -mavx512bw -mavx512vl -mavx512bf16)

@@ -70,16 +70,12 @@ void packPairs(const Bf16Factor& factor, int64_t count, int64_t depth, float* to
 // pair `pairAt` on.
 void packFromPanels(const Bf16MatmulTask& task, int64_t column, int64_t count, int64_t pairAt,
                     int64_t depth, float* to, int64_t step) {
-  for (int64_t i = 0; i < count; i++) {
-    const int64_t at = column + i;
-    const uint16_t* from = task.b + at / kPanelColumns * task.strideB +
-                           (pairAt * kPanelColumns + at % kPanelColumns) * 2;
-    for (int64_t p = 0; p < depth; p++, from += kPanelColumns * 2) {
-      putPair(from[0], from[1], to + p * kPairDepth * step + i, step);
-    }
-  }
-  for (int64_t i = count; i < step; i++) {
-    for (int64_t p = 0; p < depth; p++) putPair(0, 0, to + p * kPairDepth * step + i, step);
+  static_assert(kPanelColumns % kTileColumns == 0, "the columns of a tile are of one panel");
+  const uint16_t* from = task.b + column / kPanelColumns * task.strideB +
+                         (pairAt * kPanelColumns + column % kPanelColumns) * 2;
+  for (int64_t p = 0; p < depth; p++, from += kPanelColumns * 2, to += kPairDepth * step) {
+    for (int64_t i = 0; i < count; i++) putPair(from[2 * i], from[2 * i + 1], to + i, step);
+    for (int64_t i = count; i < step; i++) putPair(0, 0, to + i, step);
   }
 }
 

@@ -30,7 +30,9 @@ inline V expRest(V x, V n) {
   return add(add(mul(mul(r, r), p), r), spreadAs(x, 1.0f));
 }
 
-// Of numbers from -80 to 80, and NaN.
+constexpr float kExpBound = 80;
+
+// Of numbers up to that in size, and NaN.
 template <typename V>
 inline V expBounded(V x) {
   const V n = doublings(x);
@@ -41,6 +43,8 @@ inline V expBounded(V x) {
 // is, p is made 0: a product that underflows takes Intel's processors some hundred cycles.
 template <typename V>
 inline V expOf(V x) {
+  // The widest level scales in one instruction.
+  if (kW < kLineFloats && allBelow(magnitude(x), kExpBound)) return expBounded(x);
   const V held = atLeast(atMost(x, spreadAs(x, kExpMax)), spreadAs(x, kExpMin));
   const V n = doublings(held);
   return scaled(pickGreater(spreadAs(x, kExpMin), x, spreadAs(x, 0.0f), expRest(held, n)), n);

@@ -15,7 +15,7 @@ constexpr int kTileVectors = 2;
 constexpr int kThinRows = 3;
 constexpr int kThinVectors[] = {0, 8, 6, 4};
 constexpr int kSweepRows = 24;
-constexpr int kGroupVectors = 4;
+constexpr int kGroupVectors = 8;
 constexpr int kTransposeBlock = 8;
 
 inline Vector load(const float* from) { return _mm256_loadu_ps(from); }

@@ -246,7 +246,7 @@ struct MapRun {
   // step asks for its share of the next strip.
   void runSteps(int64_t count) {
     // Narrower groups do not repay choosing a function for each.
-    const bool chains = kW == kLineFloats && task.fetched && count % kGroupFloats == 0;
+    const bool chains = kGroupFloats >= 64 && task.fetched && count % kGroupFloats == 0;
     if (chains) return runChain(task, places, count);
     constexpr int64_t kFetch = 4 * kLineFloats;
     const int64_t share =

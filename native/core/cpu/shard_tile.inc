@@ -87,7 +87,7 @@ void shardTile(const ShardTile& t, RowsAhead* ahead) {
   for (int64_t left = t.depth; left > 0; left--, packed += kTileColumns) {
     const float* row = b;
     prefetchRow(packed + kStepsAhead * kTileColumns, kTileColumns);
-    sums.extend<1, kFetchesPacked>(a, 1, t.aDepth, b, stride);
+    sums.extend<1, true>(a, 1, t.aDepth, b, stride);
     copy(row, packed, kTileColumns);
   }
   endTile(t, sums);

@@ -37,20 +37,20 @@ test('one reading for each sample, then it ends with its standard input', async 
   await child.close();
 });
 
-describe.runIf(process.platform === 'linux')('a child that spins after its reading', () => {
-  /** Milliseconds that it had left to spin when the sample was over. */
-  async function spinLeft(spinMs: number): Promise<number> {
-    const child = await startRunning(`${ON_LINE} {
-      const figures = { until: Date.now() + ${spinMs} };
-      console.log(JSON.stringify({ seconds: 1, cpuSeconds: 1, completed: 1, check: '', figures }));
-      while (Date.now() < figures.until);
-    })`);
-    const { figures } = await child.sample();
-    const left = figures['until'] - Date.now();
-    await child.close();
-    return left;
-  }
+/** Milliseconds that a child had left to spin when its sample was over. */
+async function spinLeft(spinMs: number): Promise<number> {
+  const child = await startRunning(`${ON_LINE} {
+    const figures = { until: Date.now() + ${spinMs} };
+    console.log(JSON.stringify({ seconds: 1, cpuSeconds: 1, completed: 1, check: '', figures }));
+    while (Date.now() < figures.until);
+  })`);
+  const { figures } = await child.sample();
+  const left = figures['until'] - Date.now();
+  await child.close();
+  return left;
+}
 
+describe.runIf(process.platform === 'linux')('a child that spins after its reading', () => {
   test('is waited for', async () => {
     expect(await spinLeft(300)).toBeLessThanOrEqual(0);
   });

@@ -17,9 +17,10 @@ async function join(
   id: string,
   founder: string | undefined,
   address: string,
+  askTimeoutMs = 5_000,
 ): Promise<ActorSystem> {
   const system = await createActorSystem(
-    { workers: 1, clusterData: { id, address, founder }, onEvent: () => undefined },
+    { workers: 1, askTimeoutMs, clusterData: { id, address, founder }, onEvent: () => undefined },
     { cluster: local },
   );
   systems.push(system);
@@ -82,4 +83,15 @@ test('CLUSTER-C6, CLUSTER-NAME-3: who leaves hands over a tree and frees a name'
   expect(await far.ask.get()).toBe(5);
   await b.registerInCluster('total', other);
   expect(await total.ask.get()).toBe(4);
+});
+
+test('a stop lets a leave that is under way hand over the only vote', async () => {
+  const address = await freeAddress();
+  const founder = await join('c', undefined, address, 1_500);
+  const other = await join('d', address, await freeAddress());
+  await expect.poll(() => founder.nodes().map(({ id }) => id), { timeout: 10_000 }).toContain('d');
+  // The leave waits the time of an ask for this.
+  founder.actorInCluster('nobody', Sum).tell.add({ by: 1 });
+  await Promise.allSettled([founder.leave(), founder.stop()]);
+  await expect(other.registerInCluster('sum', other.spawn(Sum, 1))).resolves.toBeUndefined();
 });

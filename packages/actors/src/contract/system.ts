@@ -255,13 +255,15 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    * nodes.
    * @throws ActorsError ACTORS_UNREACHABLE if nobody can decide that now; the system goes on then,
    *   and fails if the cluster decides it later. Also if it has left, but its vote may still be
-   *   needed: then it runs no singletons or shards, and fails when it is let go
+   *   needed: then it runs no singletons or shards, and fails when it is let go. Either way its
+   *   names in the cluster were free meanwhile, and others may have taken them
    */
   leave(): Promise<void>;
   /**
    * Stops the trees in reverse order, then the workers; actors without a supervisor have 5 s for
    * their `terminate`. Pending asks fail with
-   * ACTORS_SYSTEM_STOPPED, and no actor is alive any more. Idempotent.
+   * ACTORS_SYSTEM_STOPPED, and no actor is alive any more. Idempotent. A `leave` under way gets
+   * up to 3 s first, and 3 s more if it has got as far as to hand over a vote.
    */
   stop(): Promise<void>;
 }

@@ -383,7 +383,7 @@ export class Control implements SupervisedActors {
   }
 
   async #stop(): Promise<void> {
-    await this.#exchange?.clusterActors.shards.leave();
+    await this.#exchange?.clusterActors.stop();
     this.#workers.stopSuccession();
     this.#finalEnds.look();
     await this.#requests.stop();

@@ -1,8 +1,9 @@
 /**
  * What a node does before it leaves: the others take nothing more from one that is gone.
  *
- * DRAIN-1: mail that was sent before has arrived at the nodes that answer, or the time of an ask
- *   has passed. What is sent meanwhile does not put that off, unless it leaves no pause at all.
+ * DRAIN-1: mail that was sent before has arrived, also at nodes that were suspect for a while, or
+ *   the time of an ask has passed. What is sent meanwhile does not put that off, unless it leaves
+ *   no pause at all.
  */
 import type { ActorThread } from '../thread.js';
 import type { Peer } from './peer.js';
@@ -20,7 +21,7 @@ export async function drain(
   const waitWhile = async (holds: () => boolean): Promise<void> => {
     while (holds() && clock.monotonicMs() < endMs) await timers.sleep(LOOK_MS);
   };
-  const isTaker = (peer: Peer): boolean => peer !== peers.self && peer.state === 'alive';
+  const isTaker = (peer: Peer): boolean => peer !== peers.self && peer.state !== 'gone';
   await waitWhile(() => peers.all.some(isTaker) && hasMail());
   peers.flush();
   const marks = peers.all.map((peer) => ({ peer, bytes: peer.givenBytes }));

@@ -156,17 +156,21 @@ test('INCOMING-4: mail that waits for room is handled, though its node is gone',
   expect(countDeadLetters(b.memory).waiting).toBe(1_000);
 });
 
-test('DRAIN-1: what a node sent before it leaves arrives', async () => {
+const STATES = ['alive', 'suspect'] as const;
+
+test.each(STATES)('DRAIN-1: what a leaver sent arrives at a node that was %s', async (state) => {
   const nodes = cluster('a', 'b');
   const [a, b] = [nodes.system('a'), nodes.system('b')];
   const own = b.spawn(0, Tally);
   b.main.names.register('tally', own);
   const tally = a.actorOn('b', 'tally', Tally);
   await nodes.settle();
+  nodes.change('b', state);
   for (let n = 0; n < 100; n += 1) tally.tell.add();
   const left = a.leave();
   // Its own threads and time go on, while the link stands still.
   for (let ms = 0; ms < 20; ms += 1) await a.settle().then(() => a.time.run(1));
+  nodes.change('b', 'alive');
   await pass(nodes, 10);
   await left;
   expect(await settled(nodes, own.ask.get())).toBe(100);

@@ -12,7 +12,7 @@ export function refusalsOf(port: Port, links: Links): Readonly<Record<string, nu
     credential: handshakes.credential,
     protocol: handshakes.protocol + refusals.version,
     cluster: refusals.cluster + refusals.clusterId,
-    id: refusals.id,
+    id: refusals.id + refusals.superseded,
     full: handshakes.full + links.refusals.full,
     malformed: refusals.malformed + faults.malformed + links.refusals.malformed,
     oversized: faults.oversized,

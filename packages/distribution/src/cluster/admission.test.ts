@@ -23,6 +23,7 @@ function door() {
   const send = (_address: string, message: ClusterMessage): void => void sent.push(message);
   const admission = new Admission({
     cluster: 'c', hasRaft: false, consensus: group, log, send, removedStart: () => 0,
+    joinedIndex: 2,
   });
   const ask = (of: NodeStart): Promise<void> => admission.join(
     { kind: 'join', node: of, address: 'there', asked: 'here', hasRaft: false, seekers: [] });
@@ -83,4 +84,15 @@ it('a node is let go only by one whose group has come as far as its leave', asyn
   await remove(node('b'));
   check();
   expect(sent.map(({ kind }) => kind)).toEqual(['joined', 'noMember']);
+});
+
+it('REGISTRY-4: a superseded node does not let itself in', async () => {
+  const { log, ask, remove, admission } = door();
+  await ask(node('a'));
+  for (const start of [node('b'), node('b', 2, 'another')]) {
+    await ask(start);
+    await remove(start);
+  }
+  expect(await admission.admit(node('b', 3), true)).toMatch(/^b has joined with another storage/);
+  expect(log.registry.node('b')).toBeUndefined();
 });

@@ -4,6 +4,7 @@
  */
 import type { Consensus } from '../contract.js';
 import { DistributionError } from '../errors.js';
+import { superseded } from '../links/hello.js';
 import type { ClusterMessage } from './messages.js';
 import { otherConsensus } from './node-disk.js';
 import type { NodeStart } from './registry.js';
@@ -16,6 +17,8 @@ export interface AdmissionParts {
   /** Id of the cluster. */
   readonly cluster: string;
   readonly hasRaft: boolean;
+  /** As in this node's `NodeRecord`. */
+  readonly joinedIndex: number;
   readonly consensus: Consensus;
   readonly log: RegistryLog;
   /** The start of a node that gossip holds for removed; 0 if none. */
@@ -41,7 +44,7 @@ export class Admission {
    * @param isOwn it is this node: if it leads, the group counts on no other disk of its id
    */
   async admit(node: NodeStart, isOwn: boolean = false): Promise<string | undefined> {
-    const { consensus, log } = this.#parts;
+    const { consensus, log, joinedIndex } = this.#parts;
     const { boot } = node;
     const isBusy = this.#admitting.has(boot) || this.#admitting.size >= ADMITTING_MAX;
     if (log.registry.has(node) || isBusy || consensus.status().leader === undefined) {
@@ -51,6 +54,8 @@ export class Admission {
     try {
       await consensus.read();
       await log.reached(consensus.status().committedIndex);
+      // No port lies between a node and a consensus such as etcd.
+      if (isOwn && log.registry.isSuperseded(node.id, joinedIndex)) return superseded(node.id);
       const leads = isOwn && this.#parts.hasRaft && consensus.status().role === 'leader';
       if (!leads && this.#mustWait(node)) return undefined;
       // Not left to the log: if the old disk's removal came first there, the new one would be in

@@ -71,7 +71,7 @@ export class ClusterNode implements Cluster {
     });
     const hasRaft = options.consensus === undefined;
     this.#admission = new Admission({
-      cluster, hasRaft, consensus, log, send, removedStart: (id) => removedStart(swim.member(id)),
+      ...parts, hasRaft, log, removedStart: (id) => removedStart(swim.member(id)),
     });
     this.#comeback = new Comeback(parts);
     this.#search = new Search(parts);
@@ -144,14 +144,22 @@ export class ClusterNode implements Cluster {
   }
 
   /**
-   * Resolves when the node is a member.
-   * @param endMs until when it may take
+   * Before it receives anything: it must know who is superseded.
    * @param snapshot of another member, if one gave it
    */
-  async enter(endMs: number, snapshot: RegistrySnapshot | undefined): Promise<void> {
-    const { consensus } = this.#parts;
+  async load(snapshot: RegistrySnapshot | undefined): Promise<void> {
     await this.#log.load();
     if (snapshot !== undefined) this.#log.restore(snapshot);
+  }
+
+  /** See REGISTRY-4. */
+  isSuperseded(id: string, joinedIndex: number): boolean {
+    return this.#log.registry.isSuperseded(id, joinedIndex);
+  }
+
+  /** Resolves when the node is a member. @param endMs until when it may take */
+  async enter(endMs: number): Promise<void> {
+    const { consensus } = this.#parts;
     this.#tick();
     const entered = this.#comeback.wait(endMs);
     if (this.#self !== undefined) this.#comeback.resolve();
@@ -166,7 +174,11 @@ export class ClusterNode implements Cluster {
 
   /** No connection could be made. */
   failed(_address: string, error: unknown): void {
-    this.#comeback.failed(error);
+    const cause = error instanceof Error ? error.cause : undefined;
+    if (cause instanceof DistributionError && cause.code === 'DISTRIBUTION_JOIN_REFUSED') {
+      if (this.#self === undefined) this.#comeback.reject(cause);
+      else this.#letGo();
+    } else this.#comeback.failed(error);
   }
 
   nodes(): readonly ClusterMember[] {
@@ -216,10 +228,8 @@ export class ClusterNode implements Cluster {
     else if (message.kind === 'memberCheck') this.#admission.check(message);
     else if (message.kind === 'digest') this.#check.receive(message);
     else if (message.kind === 'joined') this.#log.restore(message.snapshot);
-    else if (message.kind === 'noMember' && message.boot === start.boot) {
-      if (this.#farewell.hasBegun) this.#farewell.end();
-      else this.#departure.end();
-    } else if (message.kind === 'swim') {
+    else if (message.kind === 'noMember' && message.boot === start.boot) this.#letGo();
+    else if (message.kind === 'swim') {
       const { from } = message.message;
       const nowMs = options.clock.monotonicMs();
       if (this.#roll.isAlive(from.id)) this.#heardMs.set(from.id, nowMs);
@@ -287,6 +297,12 @@ export class ClusterNode implements Cluster {
   #others(): readonly { readonly address: string }[] {
     const { id } = this.#parts.options;
     return this.#roll.list.filter(({ node, state }) => node.id !== id && state === 'alive');
+  }
+
+  /** Another member says that the cluster goes on without this node. */
+  #letGo(): void {
+    if (this.#farewell.hasBegun) this.#farewell.end();
+    else this.#departure.end();
   }
 
   #refuse(reason: string): void {

@@ -131,6 +131,18 @@ async function inTime(
   });
 }
 
+function portOf(
+  { transport, address, cluster, id, timers, random }: ResolvedClusterOptions,
+  disk: NodeDisk,
+  isSuperseded: ClusterNode['isSuperseded'],
+): Promise<Port> {
+  return openPort({
+    transport, address, cluster, id, timers, random, isSuperseded,
+    clusterId: () => disk.record.clusterId || undefined,
+    generation: () => (disk.record.clusterId === '' ? undefined : disk.record.joinedIndex),
+  });
+}
+
 async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Cluster> {
   const { id, clock, timers, random, storage, discovery } = options;
   const endMs = clock.monotonicMs() + options.joinMs;
@@ -141,11 +153,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   ends.add(() => Promise.allSettled([node?.saved()]).then(() => disk.close()));
   if (disk.record.clusterId === '') await requireNoLog(storage);
   else if (hasRaft) await requireRaftLog(storage);
-  const { transport, cluster, bootstrap } = options;
-  const clusterId = (): string | undefined => disk.record.clusterId || undefined;
-  const port = await openPort({
-    transport, cluster, id, timers, random, clusterId, address: options.address,
-  });
+  const port = await portOf(options, disk, (...peer) => node?.isSuperseded(...peer) === true);
   ends.add(() => port.close());
   const address = options.publicAddress ?? port.address;
   let receiver: Receiver = { receive: () => undefined, failed: () => undefined };
@@ -163,10 +171,10 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const send = (peer: string, message: ClusterMessage): void => links.send(peer, message);
   const seedList = new SeedList(discovery, address, clock);
   const entrance = new Entrance({
-    ...options, endMs, disk, address, seedList, send, founders: foundersOf(bootstrap),
+    ...options, endMs, disk, address, seedList, send, founders: foundersOf(options.bootstrap),
   });
   receiver = entrance;
-  const snapshot = clusterId() === undefined ? await entrance.pass() : undefined;
+  const snapshot = disk.record.clusterId === '' ? await entrance.pass() : undefined;
 
   const { start, isFounder, joinedIndex, joinedEntry } = disk.record;
   const swim = swimNode({ ...options.timings, id, address, start, random });
@@ -192,13 +200,14 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     options: { ...options, address, votersMax },
     cluster: disk.record.clusterId,
     start: disk.start,
-    port, swim, consensus, shared, seedList, send,
+    joinedIndex, port, swim, consensus, shared, seedList, send,
     sendAll: (peers, message) => links.sendAll(peers, message),
     ...partingFrom(log),
     close: () => ends.run(),
   });
+  await node.load(snapshot);
   receiver = node;
-  await node.enter(endMs, snapshot);
+  await node.enter(endMs);
   return node;
 }
 

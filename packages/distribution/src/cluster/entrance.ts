@@ -61,9 +61,9 @@ export class Entrance {
   #isWaiting = false;
 
   constructor(parts: EntranceParts) {
-    const { id, follows } = parts.disk.record;
+    const { id, disk, follows, followsDisk } = parts.disk.record;
     this.#parts = parts;
-    this.#seekers = new Seekers({ id, address: parts.address, follows });
+    this.#seekers = new Seekers({ id, disk, address: parts.address, follows, followsDisk });
   }
 
   /** Resolves when the disk has the cluster's id, with its registry if another node gave it. */
@@ -168,7 +168,7 @@ export class Entrance {
     if (founders === Infinity || disk.record.follows !== '') return false;
     const { better } = this.#seekers;
     if (better !== undefined) {
-      await disk.write({ follows: better });
+      await disk.write({ follows: better.id, followsDisk: better.disk });
       this.#seekers.follow(better);
       return false;
     }

@@ -4,9 +4,10 @@ import type { ClusterMessage } from './messages.js';
 import { decodeMessage, encodeMessage } from './messages.js';
 
 const node = { id: 'a', disk: 'd', start: 1, boot: 'b' };
-const seeker = { id: 'a', address: 'at a', follows: '' };
+const seeker = { id: 'a', disk: 'd', address: 'at a', follows: '', followsDisk: '' };
 const from = { id: 'a', address: 'at a', incarnation: 4_096, state: 'alive' } as const;
-const registry = { nodes: [{ ...node, number: 1 }], lastNumber: 1, gone: [['z', 2]] } as const;
+const member = { ...node, number: 1, generation: 2 };
+const registry = { nodes: [member], lastNumber: 1, gone: [{ ...member, id: 'z' }] };
 const report = { id: 'a', boot: 'b', sequence: 1, ageMs: 0.5, gpus: [], load: MEASURED };
 const ping = { kind: 'ping', target: 'b', sequence: 7, from, updates: [from] } as const;
 

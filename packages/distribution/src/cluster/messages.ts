@@ -1,8 +1,7 @@
 /** What nodes of a cluster tell each other beside the log, and the check of what came. */
 import type { ByteWriter, Form } from '../binary.js';
 import {
-  checked, choiceOf, count, decode, encode, flag, float, listOf, oneOf, optional, pairOf, record,
-  text,
+  checked, choiceOf, count, decode, encode, flag, float, listOf, oneOf, optional, record, text,
 } from '../binary.js';
 import { MAX_GPUS_PER_NODE } from '../contract.js';
 import type { GpuInfo, NodeLoad } from '../contract.js';
@@ -10,7 +9,7 @@ import type { Check, Fields } from '../forms.js';
 import { has, isCount, isListOf, isOfKind } from '../forms.js';
 import { INCARNATION_MAX } from '../membership/messages.js';
 import type { MemberFact, SwimMessage } from '../membership/messages.js';
-import type { NodeStart, RegistryCommand, SavedRegistry } from './registry.js';
+import type { NodeStart, RegisteredNode, RegistryCommand, SavedRegistry } from './registry.js';
 import { MEMBERS_MAX, NODE_NUMBER_MAX } from './registry.js';
 import type { Seeker } from './seekers.js';
 import { SEEKERS_MAX } from './seekers.js';
@@ -107,8 +106,6 @@ export type ClusterMessage =
 
 const isNamed = (lengthMax: number): Check => (value) =>
   typeof value === 'string' && value !== '' && value.length <= lengthMax;
-const isPair = (first: Check, second: Check): Check => (value) =>
-  Array.isArray(value) && value.length === 2 && first(value[0]) && second(value[1]);
 const isUpTo = (max: number): Check => (value) => isCount(value) && Number(value) <= max;
 
 const isId = isNamed(128);
@@ -117,14 +114,11 @@ const isToken = isNamed(64);
 
 const START: Fields = { id: isId, disk: isToken, start: isCount, boot: isToken };
 const isNumber: Check = (value) => value !== 0 && isUpTo(NODE_NUMBER_MAX)(value);
+const isNodes = isListOf(has({ ...START, number: isNumber, generation: isCount }), MEMBERS_MAX);
 const isSnapshot = has({
   index: isCount,
   changedIndex: isCount,
-  registry: has({
-    nodes: isListOf(has({ ...START, number: isNumber }), MEMBERS_MAX),
-    lastNumber: isUpTo(NODE_NUMBER_MAX),
-    gone: isListOf(isPair(isId, isCount), MEMBERS_MAX),
-  }),
+  registry: has({ nodes: isNodes, lastNumber: isUpTo(NODE_NUMBER_MAX), gone: isNodes }),
 });
 
 const isCommand = isOfKind({
@@ -153,15 +147,14 @@ const FACTS_MAX = 2 ** 20; // the largest page that options allow
 
 const start = { id, disk: token, start: count, boot: token };
 const node = record<NodeStart>(start);
-const seekers = listOf(record<Seeker>({ id, address, follows: textUpTo(128) }), SEEKERS_MAX);
+const seekers = listOf(record<Seeker>({
+  id, disk: token, address, follows: textUpTo(128), followsDisk: textUpTo(64),
+}), SEEKERS_MAX);
+const nodes = listOf(record<RegisteredNode>({ ...start, number: count, generation: count }));
 const snapshot = checked(record<RegistrySnapshot>({
   index: count,
   changedIndex: count,
-  registry: record({
-    nodes: listOf(record({ ...start, number: count })),
-    lastNumber: count,
-    gone: listOf(pairOf(id, count)),
-  }),
+  registry: record({ nodes, lastNumber: count, gone: nodes }),
 }), isSnapshot);
 
 const fact = record<MemberFact>({

@@ -24,11 +24,13 @@ export interface NodeRecord extends NodeStart {
   readonly joinedEntry: number;
   /** The node that it leaves the founding to (SEEKERS-1); empty if none. */
   readonly follows: string;
+  readonly followsDisk: string;
 }
 
 const isRecord: Check = has({
   id: isText, disk: isText, start: isCount, boot: isText, cluster: isText, clusterId: isText,
   hasRaft: isFlag, isFounder: isFlag, joinedIndex: isCount, joinedEntry: isCount, follows: isText,
+  followsDisk: isText,
 });
 
 /** Two words of randomness: enough that no two disks, starts or clusters have the same. */
@@ -89,7 +91,7 @@ export class NodeDisk {
         throw new DistributionError('DISTRIBUTION_OPTION_INVALID', otherConsensus(known.hasRaft));
       const first = {
         id, cluster, clusterId: '', isFounder: false, joinedIndex: 0, joinedEntry: 0, follows: '',
-        start: 0,
+        followsDisk: '', start: 0,
       };
       const before = known ?? { ...first, disk: drawToken(random) };
       const record = { ...before, cluster, hasRaft, boot: '' };

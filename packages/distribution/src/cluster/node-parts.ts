@@ -12,6 +12,8 @@ export interface ClusterNodeParts {
   /** Id of the cluster. */
   readonly cluster: string;
   readonly start: NodeStart;
+  /** As in its `NodeRecord`. */
+  readonly joinedIndex: number;
   readonly port: Port;
   readonly swim: SwimNode;
   /** Rejects calls when there is no leader. */

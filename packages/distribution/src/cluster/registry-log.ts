@@ -196,7 +196,7 @@ export class RegistryLog {
 
   #apply(index: number, bytes: Uint8Array): void {
     const command = decodeCommand(bytes);
-    const changes = command === undefined ? [] : this.registry.apply(command);
+    const changes = command === undefined ? [] : this.registry.apply(command, index);
     if (changes.length > 0) this.#changedIndex = index;
     this.#reach(index);
     this.#unsavedBytes += bytes.length;

@@ -5,7 +5,7 @@ import { MEMBERS_MAX, NODE_NUMBER_MAX, Registry } from './registry.js';
 const node = (id: string, start = 1, disk = `disk of ${id}`): NodeStart =>
   ({ id, disk, start, boot: `${disk}, start ${start}` });
 const join = (registry: Registry, start: NodeStart): number | undefined => {
-  registry.apply({ kind: 'join', ...start });
+  registry.apply({ kind: 'join', ...start }, 1);
   return registry.node(start.id)?.number;
 };
 
@@ -24,7 +24,7 @@ describe('REGISTRY-1: numbers', () => {
     const [one, other] = [new Registry(), new Registry()];
     join(one, node('a'));
     join(one, node('b'));
-    one.apply({ kind: 'leave', id: 'b', boot: node('b').boot });
+    one.apply({ kind: 'leave', id: 'b', boot: node('b').boot }, 1);
     expect(other.restore(one.save()).map(({ kind }) => kind)).toEqual(['joined']);
     expect(join(other, node('c'))).toBe(join(one, node('c')));
     expect(other.save()).toEqual(one.save());
@@ -37,8 +37,8 @@ describe('REGISTRY-2 (CLUSTER-C3): an id belongs to one disk', () => {
     join(registry, node('a'));
     const other = node('a', 1, 'another');
     expect(registry.refusal(other)).toMatch(/^the id a belongs to a member with another disk/);
-    expect(registry.apply({ kind: 'join', ...other })).toEqual([]);
-    registry.apply({ kind: 'remove', id: 'a', boot: node('a').boot });
+    expect(registry.apply({ kind: 'join', ...other }, 1)).toEqual([]);
+    registry.apply({ kind: 'remove', id: 'a', boot: node('a').boot }, 1);
     expect(registry.startsBefore('a')).toBe(1);
     expect(registry.refusal(other)).toBe('this start of a was removed');
     expect(join(registry, node('a', 2, 'another'))).toBe(2);
@@ -57,10 +57,26 @@ describe('REGISTRY-2 (CLUSTER-C3): an id belongs to one disk', () => {
 it('REGISTRY-3: a removal concerns one start', () => {
   const registry = new Registry();
   join(registry, node('a'));
-  expect(registry.apply({ kind: 'join', ...node('a', 2) }).map(({ kind, node: { number } }) =>
+  expect(registry.apply({ kind: 'join', ...node('a', 2) }, 1).map(({ kind, node: { number } }) =>
     [kind, number])).toEqual([['removed', 1], ['joined', 2]]);
-  expect(registry.apply({ kind: 'remove', id: 'a', boot: node('a').boot })).toEqual([]);
+  expect(registry.apply({ kind: 'remove', id: 'a', boot: node('a').boot }, 1)).toEqual([]);
   expect(registry.has(node('a', 2))).toBe(true);
+});
+
+it('REGISTRY-4: only another disk supersedes one, and also when it has gone itself', () => {
+  const registry = new Registry();
+  const visit = (start: NodeStart, index: number): void => {
+    registry.apply({ kind: 'join', ...start }, index);
+    registry.apply({ kind: 'leave', ...start }, index + 1);
+  };
+  visit(node('a'), 10);
+  visit(node('a', 2), 20);
+  expect(registry.isSuperseded('a', 0)).toBe(false);
+  visit(node('a', 3, 'another'), 30);
+  visit(node('a', 4, 'another'), 40);
+  const other = new Registry();
+  other.restore(registry.save());
+  expect([29, 30].map((index) => other.isSuperseded('a', index))).toEqual([true, false]);
 });
 
 it('takes no more members than its limit', () => {

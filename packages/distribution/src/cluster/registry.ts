@@ -7,6 +7,8 @@
  * REGISTRY-2: an id belongs to one disk until its node has left or was removed (CLUSTER-C3). Its
  *   starts are counted on over all disks, as far as the registry remembers.
  * REGISTRY-3: a removal concerns the start that it names; a later one stays.
+ * REGISTRY-4: once an id has passed to another disk, the earlier ones are superseded for good: Raft
+ *   knows a voter by its id, and would count two disks as one (decision 0050).
  */
 
 /** One start of a node, as it asks to be a member. */
@@ -24,6 +26,8 @@ export interface NodeStart {
 export interface RegisteredNode extends NodeStart {
   /** 1 to 65,535. */
   readonly number: number;
+  /** Index of the log at which its disk took the id from another; 0 if none is known. */
+  readonly generation: number;
 }
 
 /** What the log says about members. */
@@ -45,8 +49,8 @@ export interface RegistryChange {
 export interface SavedRegistry {
   readonly nodes: readonly RegisteredNode[];
   readonly lastNumber: number;
-  /** How often nodes that went had started, by their id; the first to go first. */
-  readonly gone: readonly (readonly [id: string, starts: number])[];
+  /** The last starts of nodes that went; the first to go first. */
+  readonly gone: readonly RegisteredNode[];
 }
 
 /** Node numbers have 16 bits in actor ids; 0 stands for a system without a cluster. */
@@ -62,7 +66,7 @@ export class Registry {
   /** Numbers of members. */
   #numbers = new Set<number>();
   #lastNumber = 0;
-  #gone = new Map<string, number>();
+  #gone = new Map<string, RegisteredNode>();
 
   get size(): number {
     return this.#nodes.size;
@@ -84,7 +88,12 @@ export class Registry {
 
   /** How often a node that went had started; a new one of its id begins after that. */
   startsBefore(id: string): number {
-    return this.#gone.get(id) ?? 0;
+    return this.#gone.get(id)?.start ?? 0;
+  }
+
+  /** See REGISTRY-4. @param joinedIndex of the log, when the disk came to the cluster */
+  isSuperseded(id: string, joinedIndex: number): boolean {
+    return joinedIndex < ((this.#nodes.get(id) ?? this.#gone.get(id))?.generation ?? 0);
   }
 
   /** Why a node cannot join now: one sentence, or undefined if it can. */
@@ -105,22 +114,23 @@ export class Registry {
       'it runs on an old copy of its disk';
   }
 
-  apply(command: RegistryCommand): readonly RegistryChange[] {
-    if (command.kind === 'join') return this.#join(command);
+  /** @param index of the command in the log */
+  apply(command: RegistryCommand, index: number): readonly RegistryChange[] {
+    if (command.kind === 'join') return this.#join(command, index);
     const { id, kind } = command;
     const node = this.#nodes.get(id);
     if (node === undefined || !this.has(command)) return [];
     this.#nodes.delete(id);
     this.#numbers.delete(node.number);
     this.#gone.delete(id);
-    this.#gone.set(id, node.start);
+    this.#gone.set(id, node);
     const [oldest] = this.#gone.keys();
     if (this.#gone.size > MEMBERS_MAX && oldest !== undefined) this.#gone.delete(oldest);
     return [{ kind: kind === 'leave' ? 'left' : 'removed', node }];
   }
 
   save(): SavedRegistry {
-    return { nodes: this.nodes(), lastNumber: this.#lastNumber, gone: [...this.#gone] };
+    return { nodes: this.nodes(), lastNumber: this.#lastNumber, gone: [...this.#gone.values()] };
   }
 
   /** Takes over what another node has computed from more of the log. */
@@ -129,7 +139,7 @@ export class Registry {
     this.#nodes = new Map(nodes.map((node) => [node.id, node]));
     this.#numbers = new Set(nodes.map(({ number }) => number));
     this.#lastNumber = lastNumber;
-    this.#gone = new Map(gone);
+    this.#gone = new Map(gone.map((node) => [node.id, node]));
     const removed = before.filter((node) => !this.has(node));
     const joined = nodes.filter(({ boot }) => !before.some((node) => node.boot === boot));
     return [
@@ -138,11 +148,13 @@ export class Registry {
     ];
   }
 
-  #join({ id, disk, start, boot }: NodeStart): readonly RegistryChange[] {
+  #join({ id, disk, start, boot }: NodeStart, index: number): readonly RegistryChange[] {
     const asked = { id, disk, start, boot };
     if (this.has(asked) || this.refusal(asked) !== undefined) return [];
     const before = this.#nodes.get(id);
-    const node = { ...asked, number: this.#nextNumber() };
+    const last = before ?? this.#gone.get(id) ?? { disk, generation: 0 };
+    const generation = last.disk === disk ? last.generation : index;
+    const node = { ...asked, number: this.#nextNumber(), generation };
     this.#nodes.set(id, node);
     this.#numbers.add(node.number);
     this.#gone.delete(id);

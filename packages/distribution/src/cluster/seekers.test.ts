@@ -2,14 +2,15 @@ import { seededRandom } from '@ganglion/runtime';
 import { describe, expect, it } from 'vitest';
 import { Seekers } from './seekers.js';
 
-const seeker = (id: string, follows = '') => ({ id, address: `at ${id}`, follows });
+const seeker = (id: string, follows = '') =>
+  ({ id, disk: `of ${id}`, address: `at ${id}`, follows, followsDisk: follows && `of ${follows}` });
 
 describe('SEEKERS-1 (CLUSTER-C1)', () => {
   it('a node follows the lowest that it knows, and then no other', () => {
     const c = new Seekers(seeker('c'));
     c.merge([seeker('d'), seeker('b')]);
-    expect(c.better).toBe('b');
-    c.follow('b');
+    expect(c.better).toEqual(seeker('b'));
+    c.follow(seeker('b'));
     c.merge([seeker('a')]);
     expect(c.better).toBeUndefined();
     expect(c.followers).toBe(0);

@@ -5,14 +5,17 @@
  * SEEKERS-1: a node follows at most one other, of a lower id, and for good; who follows never
  *   founds. So of `expect` nodes one founds, the lowest (CLUSTER-C1), and two clusters would need
  *   twice as many.
+ * SEEKERS-2: it follows one disk. Another of that id may found too, and must not count it again.
  */
 
 /** A node without a cluster that may found one. */
 export interface Seeker {
   readonly id: string;
+  readonly disk: string;
   readonly address: string;
   /** The id of the node that it leaves the founding to; empty while it may still found. */
   readonly follows: string;
+  readonly followsDisk: string;
 }
 
 /** Nodes that may found a cluster together, and so the seekers that one node knows. */
@@ -38,10 +41,10 @@ export class Seekers {
   }
 
   /** The node that this one is to follow from now on, if there is a better one than itself. */
-  get better(): string | undefined {
+  get better(): Seeker | undefined {
     if (this.#isFollowing) return undefined;
-    const roots = this.list.filter(({ follows }) => follows === '').map(({ id }) => id).toSorted();
-    return roots[0] === this.#own ? undefined : roots[0];
+    return this.list.filter(({ id, follows }) => follows === '' && id < this.#own)
+      .toSorted((a, b) => (a.id < b.id ? -1 : 1))[0];
   }
 
   get #isFollowing(): boolean {
@@ -49,9 +52,9 @@ export class Seekers {
   }
 
   /** From now on and for good, so it must be on disk before others learn of it. */
-  follow(id: string): void {
+  follow({ id, disk }: Seeker): void {
     const own = this.#known.get(this.#own);
-    if (own !== undefined) this.#known.set(this.#own, { ...own, follows: id });
+    if (own !== undefined) this.#known.set(this.#own, { ...own, follows: id, followsDisk: disk });
   }
 
   /** Learns what another node knows. */
@@ -68,9 +71,10 @@ export class Seekers {
     let root = id;
     // Ids only fall along the way, whatever others claim: it ends.
     for (let next = this.#known.get(id); next !== undefined && next.follows !== '';) {
-      if (next.follows >= root) return root;
+      const followed = this.#known.get(next.follows);
+      if (next.follows >= root || followed?.disk !== next.followsDisk) return root;
       root = next.follows;
-      next = this.#known.get(root);
+      next = followed;
     }
     return root;
   }

@@ -10,7 +10,8 @@ import type { DistributionErrorCode } from '../errors.js';
 
 /** Why a port closes a connection before a service has it. */
 export type PortRefusal =
-  | 'malformed' | 'version' | 'cluster' | 'clusterId' | 'id' | 'service' | 'silence';
+  | 'malformed' | 'version' | 'cluster' | 'clusterId' | 'id' | 'service' | 'silence'
+  | 'superseded';
 
 export interface Hello {
   readonly cluster: string;
@@ -19,6 +20,8 @@ export interface Hello {
   /** Another in each start of a node. */
   readonly token: number;
   readonly service: string;
+  /** As in `PortOptions`. */
+  readonly generation: number | undefined;
 }
 
 /** What a port says to a hello. The text is what it has where the hello has something else. */
@@ -27,22 +30,24 @@ export interface Answer {
   readonly text: string;
 }
 
-const VERSION = 12;
+const VERSION = 13;
 const MAGIC = [0x47, 0x4c];
 const HEAD_BYTES = MAGIC.length + 1;
 /** Texts of the longest options take less. */
 const HELLO_BYTES_MAX = 4_096;
 const TEXT_LENGTH_MAX = 1_024;
+const NO_GENERATION = -1;
 
 /** By their numbers in an answer, which never change; new ones come last. */
 const REFUSALS: readonly PortRefusal[] = [
-  'malformed', 'version', 'cluster', 'clusterId', 'id', 'service', 'silence',
+  'malformed', 'version', 'cluster', 'clusterId', 'id', 'service', 'silence', 'superseded',
 ];
 
 const codec = msgpackCodec({ bytesMax: HELLO_BYTES_MAX, depthMax: 1 });
 
-export function encodeHello({ cluster, clusterId, id, token, service }: Hello): Uint8Array {
-  const fields = codec.encode([cluster, clusterId ?? '', id, token, service]);
+export function encodeHello(hello: Hello): Uint8Array {
+  const { cluster, clusterId = '', id, token, service, generation = NO_GENERATION } = hello;
+  const fields = codec.encode([cluster, clusterId, id, token, service, generation]);
   return Uint8Array.from([...MAGIC, VERSION, ...fields]);
 }
 
@@ -60,12 +65,17 @@ export function decodeHello(frame: Uint8Array): Hello | 'malformed' | 'version' 
   if (frame.length < HEAD_BYTES || MAGIC.some((byte, at) => frame[at] !== byte)) return 'malformed';
   if (frame[MAGIC.length] !== VERSION) return 'version';
   const fields = decodeFields(frame);
-  if (!Array.isArray(fields) || fields.length !== 5) return 'malformed';
-  const [cluster, clusterId, id, token, service] = fields as unknown[];
+  if (!Array.isArray(fields) || fields.length !== 6) return 'malformed';
+  const [cluster, clusterId, id, token, service, generation] = fields as unknown[];
   const isHello = typeof cluster === 'string' && typeof clusterId === 'string' &&
-    typeof id === 'string' && typeof token === 'number' && typeof service === 'string';
+    typeof id === 'string' && typeof token === 'number' && typeof service === 'string' &&
+    typeof generation === 'number';
   if (!isHello) return 'malformed';
-  return { cluster, clusterId: clusterId === '' ? undefined : clusterId, id, token, service };
+  return {
+    cluster, id, token, service,
+    clusterId: clusterId === '' ? undefined : clusterId,
+    generation: generation === NO_GENERATION ? undefined : generation,
+  };
 }
 
 /** What a port with this hello of its own says to that of a peer. */
@@ -84,6 +94,12 @@ export function judgeHello(own: Hello, peer: Hello | 'malformed' | 'version'): A
 export function encodeAnswer({ refusal, text }: Answer): Uint8Array {
   const number = refusal === undefined ? 0 : REFUSALS.indexOf(refusal) + 1;
   return Uint8Array.from([number, ...new TextEncoder().encode(text)]);
+}
+
+/** What a node of an earlier generation is told. */
+export function superseded(id: string): string {
+  return `${id} has joined with another storage since it had this one: ` +
+    'join with an empty one, under an id that no other node has';
 }
 
 /** A refusal as the refused end tells it: a sentence about the other end, and a code if it has. */
@@ -115,6 +131,7 @@ export function readAnswer(frame: Uint8Array, own: Hello): Account | undefined {
       code: 'DISTRIBUTION_ID_TAKEN',
       sentence: `it has the id of this node, ${own.id}, and each node needs its own`,
     };
+    case 'superseded': return { code: 'DISTRIBUTION_JOIN_REFUSED', sentence: superseded(own.id) };
     case 'service': return { code: undefined, sentence: `it has no service ${own.service} now` };
     default: return { code: undefined, sentence: `it refuses the hello for reason ${number}` };
   }

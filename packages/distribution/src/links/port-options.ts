@@ -16,6 +16,18 @@ export interface PortOptions {
   readonly clusterId?: () => string | undefined;
   /** This node's id, 1 to 128 characters. */
   readonly id: string;
+  /**
+   * Tells apart the nodes that have had one id: a later one has a higher number, from 0 on. Asked
+   * when a connection is made. A node that has none yet is not refused for it.
+   * @default none
+   */
+  readonly generation?: () => number | undefined;
+  /**
+   * Whether the id has passed to a node of a later generation. Asked at the hello and at each frame
+   * that follows it, so a connection that is open already is closed too.
+   * @default never
+   */
+  readonly isSuperseded?: (id: string, generation: number) => boolean;
   readonly timers: Timers;
   /** Tells this start of the node apart from another node that was given the same id. */
   readonly random: Random;
@@ -28,11 +40,18 @@ export interface PortOptions {
 
 export type ResolvedPortOptions = Readonly<Required<PortOptions>>;
 
-export const portDefaults: Readonly<Required<Pick<PortOptions, 'clusterId' | 'handshakeMs'>>> =
-  Object.freeze({ clusterId: () => undefined, handshakeMs: 5_000 });
+type Optional = 'clusterId' | 'generation' | 'isSuperseded' | 'handshakeMs';
+
+export const portDefaults: Pick<ResolvedPortOptions, Optional> = Object.freeze({
+  clusterId: () => undefined,
+  generation: () => undefined,
+  isSuperseded: () => false,
+  handshakeMs: 5_000,
+});
 
 const KEYS = [
-  'transport', 'address', 'cluster', 'clusterId', 'id', 'timers', 'random', 'handshakeMs',
+  'transport', 'address', 'cluster', 'clusterId', 'id', 'generation', 'isSuperseded', 'timers',
+  'random', 'handshakeMs',
 ] as const;
 
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */

@@ -14,7 +14,7 @@ import { openPort } from './port.js';
 const NOBODY: ConnectionHandler = { onFrame: () => undefined, onClose: () => undefined };
 
 function helloOf(fields: unknown): Uint8Array {
-  return Uint8Array.from([0x47, 0x4c, 12, ...msgpackCodec().encode(fields)]);
+  return Uint8Array.from([0x47, 0x4c, 13, ...msgpackCodec().encode(fields)]);
 }
 
 function scene() {
@@ -52,6 +52,26 @@ async function serve(port: Port, service: string): Promise<readonly Connection[]
   });
   return accepted;
 }
+
+it('a node that is superseded loses its connections, and is told why at the next', async () => {
+  const { open, pass, time } = scene();
+  let current = 1;
+  const a = await open('a', { isSuperseded: (_id, generation) => generation < current });
+  const seen: unknown[] = [];
+  await a.service('raft').listen('a', () =>
+    ({ onFrame: ([first]) => void seen.push(first), onClose: () => void seen.push('closed') }));
+  const old = (await open('b', { generation: () => 1 })).service('raft');
+  const connection = await pass(old.connect('a', NOBODY));
+  for (; current < 3; current += 1) {
+    connection.send(Uint8Array.of(current));
+    await pass(time.timers.sleep(10));
+  }
+  expect(seen).toEqual([1, 'closed']);
+  await expect(pass(old.connect('a', NOBODY)))
+    .rejects.toMatchObject({ cause: { code: 'DISTRIBUTION_JOIN_REFUSED' } });
+  await pass((await open('new', { id: 'b' })).service('raft').connect('a', NOBODY));
+  expect(a.refusals.superseded).toBe(1);
+});
 
 describe('CLUSTER-C1: a port refuses, and says why, a node', () => {
   it.each<[string, Partial<PortOptions>, string, string | undefined, string]>([
@@ -102,8 +122,8 @@ describe('a port', () => {
   it.each([
     ['an empty frame', new Uint8Array(), 'malformed', 1],
     ['another protocol', new TextEncoder().encode('GET / HTTP/1.1'), 'malformed', 1],
-    ['no fields', Uint8Array.from([0x47, 0x4c, 12]), 'malformed', 1],
-    ['fields of other types', helloOf([1, 2, 3, 4, 5]), 'malformed', 1],
+    ['no fields', Uint8Array.from([0x47, 0x4c, 13]), 'malformed', 1],
+    ['fields of other types', helloOf([1, 2, 3, 4, 5, 6]), 'malformed', 1],
     ['too few fields', helloOf(['farm', '', 'b']), 'malformed', 1],
     ['another version', Uint8Array.from([0x47, 0x4c, 1, 7]), 'version', 2],
   ])('closes a connection that begins with %s', async (_name, hello, reason, number) => {
@@ -175,13 +195,13 @@ describe('a port', () => {
     const { network, open, pass } = scene();
     const newer = { onFrame: () => undefined, onClose: () => undefined };
     await memoryTransport({ network }).listen('new', (connection) => {
-      connection.send(Uint8Array.from([2, 0x31, 0x33]));
+      connection.send(Uint8Array.from([2, 0x31, 0x34]));
       return newer;
     });
     await expect(pass((await open('a')).service('s').connect('new', NOBODY))).rejects
       .toMatchObject({
         message:
-          'cannot connect to new: it speaks version 13 of the protocol, this node version 12',
+          'cannot connect to new: it speaks version 14 of the protocol, this node version 13',
         cause: { code: 'DISTRIBUTION_PROTOCOL_DIFFERS' },
       });
   });

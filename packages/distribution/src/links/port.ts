@@ -22,7 +22,7 @@ import type { Answer, Hello, PortRefusal } from './hello.js';
 import { decodeHello, encodeHello, judgeHello, readAnswer } from './hello.js';
 import type { PortOptions, ResolvedPortOptions } from './port-options.js';
 import { resolvePortOptions } from './port-options.js';
-import type { Accept, PortFault } from './visitor.js';
+import type { Accept, Guest, PortFault } from './visitor.js';
 import { Visitor } from './visitor.js';
 
 /** See the file's header. */
@@ -35,7 +35,8 @@ export interface Port {
    *
    * `connect` rejects with RUNTIME_CONNECTION_REFUSED; where somebody must correct the nodes'
    * options, its `cause` is a DistributionError: DISTRIBUTION_CLUSTER_DIFFERS,
-   * DISTRIBUTION_PROTOCOL_DIFFERS or DISTRIBUTION_ID_TAKEN.
+   * DISTRIBUTION_PROTOCOL_DIFFERS, DISTRIBUTION_ID_TAKEN, or DISTRIBUTION_JOIN_REFUSED if this node
+   * is superseded.
    */
   service(name: string): Transport;
   /** Connections that the transport has refused. */
@@ -60,6 +61,7 @@ function silent(address: string, why: string): RuntimeError {
 class NodePort implements Port {
   readonly refusals: Record<PortRefusal, number> = {
     malformed: 0, version: 0, cluster: 0, clusterId: 0, id: 0, service: 0, silence: 0,
+    superseded: 0,
   };
   readonly faults: Record<PortFault, number> = { malformed: 0, oversized: 0, lost: 0 };
   readonly #options: ResolvedPortOptions;
@@ -122,15 +124,22 @@ class NodePort implements Port {
   }
 
   #hello(service: string): Hello {
-    const { cluster, clusterId, id } = this.#options;
-    return { cluster, clusterId: clusterId(), id, token: this.#token, service };
+    const { cluster, clusterId, id, generation } = this.#options;
+    return {
+      cluster, id, service, clusterId: clusterId(), token: this.#token, generation: generation(),
+    };
   }
 
-  #admit(frame: Uint8Array): Accept | Answer {
+  #admit(frame: Uint8Array): Guest | Answer {
     const hello = decodeHello(frame);
     const answer = judgeHello(this.#hello(''), hello);
     if (answer.refusal !== undefined || typeof hello === 'string') return answer;
-    return this.#services.get(hello.service) ?? { refusal: 'service', text: '' };
+    const { id, generation, service } = hello;
+    const isSuperseded = (): boolean =>
+      generation !== undefined && this.#options.isSuperseded(id, generation);
+    if (isSuperseded()) return { refusal: 'superseded', text: '' };
+    const accept = this.#services.get(service);
+    return accept === undefined ? { refusal: 'service', text: '' } : { accept, isSuperseded };
   }
 
   #listen(service: string, address: string, accept: Accept): Listener {

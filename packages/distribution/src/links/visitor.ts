@@ -22,12 +22,18 @@ export interface ServiceHandler extends ConnectionHandler {
 
 export type Accept = (connection: Connection) => ServiceHandler;
 
+/** A peer that was let in, and the service that it came for. */
+export interface Guest {
+  readonly accept: Accept;
+  readonly isSuperseded: () => boolean;
+}
+
 /** What the port decides and counts. */
 export interface Doorkeeper {
   readonly timers: Timers;
   readonly handshakeMs: number;
-  /** The service that a hello asks for, or what to answer instead. */
-  admit(hello: Uint8Array): Accept | Answer;
+  /** Who has said this hello, or what to answer instead. */
+  admit(hello: Uint8Array): Guest | Answer;
   refused(reason: PortRefusal): void;
   left(connection: Connection, fault: PortFault | undefined): void;
 }
@@ -38,6 +44,7 @@ export class Visitor implements ConnectionHandler {
   readonly #door: Doorkeeper;
   readonly #patience: Timer;
   #handler: ServiceHandler | undefined;
+  #guest: Guest | undefined;
   #isRefused = false;
 
   constructor(connection: Connection, door: Doorkeeper) {
@@ -49,7 +56,8 @@ export class Visitor implements ConnectionHandler {
   }
 
   onFrame(frame: Uint8Array): void {
-    if (this.#handler !== undefined) this.#handler.onFrame(frame);
+    if (this.#guest?.isSuperseded() === true) this.#connection.close();
+    else if (this.#handler !== undefined) this.#handler.onFrame(frame);
     else if (!this.#isRefused) this.#greet(frame);
   }
 
@@ -67,9 +75,10 @@ export class Visitor implements ConnectionHandler {
   #greet(hello: Uint8Array): void {
     this.#patience.cancel();
     const admitted = this.#door.admit(hello);
-    if (typeof admitted !== 'function') this.#refuse(admitted);
+    if ('refusal' in admitted) this.#refuse(admitted);
     else if (sendOrClose(this.#connection, encodeAnswer({ refusal: undefined, text: '' }))) {
-      this.#handler = admitted(this.#connection);
+      this.#guest = admitted;
+      this.#handler = admitted.accept(this.#connection);
     } else this.#isRefused = true;
   }
 

@@ -1,0 +1,69 @@
+/** Two disks have had one id, and neither is a copy of the other. */
+import { describe, expect, it } from 'vitest';
+import { ClusterMachines, started } from '../fixtures/cluster-machines.js';
+import { swimPresets } from '../membership/options.js';
+import { seeds } from './discovery.js';
+
+const SUPERSEDED = {
+  code: 'DISTRIBUTION_JOIN_REFUSED',
+  message: 'c has joined with another storage since it had this one: ' +
+    'join with an empty one, under an id that no other node has',
+};
+
+/** The machine `new` has taken the id of c. Nobody is removed for a short partition. */
+async function replaced(fault: 'crash' | 'isolate' = 'crash') {
+  const { machines, nodes: [a, b, old] } = await started([...'abc'], { timings: swimPresets.lan });
+  await machines[fault]('c');
+  await machines.until(() => !a.consensus.members().includes('c'));
+  const heir = await machines.pass(machines.join('c', { discovery: seeds(['a']) }, 'new'));
+  await machines.time.run(5_000);
+  return { machines, a, b, old, heir };
+}
+
+describe('REGISTRY-4: a disk whose id has passed to another', () => {
+  it('makes no second majority', async () => {
+    const { machines, a, b } = await replaced();
+    for (const [one, other] of [['a', 'b'], ['a', 'c'], ['new', 'b'], ['new', 'c']]) {
+      machines.network.cut(one, other);
+      machines.network.cut(other, one);
+    }
+    const leases = Promise.allSettled([a, b].map(({ consensus }) => consensus.lease('x')));
+    const back = machines.join('c').catch((error: unknown) => error);
+    const outcomes = await machines.pass(leases);
+    expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected']);
+    expect(await machines.pass(back)).toMatchObject(SUPERSEDED);
+  });
+
+  it('does not oust its heir, however often it starts', async () => {
+    const { machines, a, heir } = await replaced();
+    for (let start = 0; start < 3; start += 1) {
+      await expect(machines.pass(machines.join('c'))).rejects.toMatchObject(SUPERSEDED);
+    }
+    await machines.pass(heir.consensus.read());
+    expect(a.nodes().at(-1)).toMatchObject({ id: 'c', address: 'new', state: 'alive' });
+  });
+
+  it('stays out when its heir has left', async () => {
+    const { machines, heir } = await replaced();
+    await machines.pass(heir.leave());
+    await expect(machines.pass(machines.join('c'))).rejects.toMatchObject(SUPERSEDED);
+  });
+
+  it('stops if it has run all the time', async () => {
+    const { machines, old } = await replaced('isolate');
+    machines.network.heal();
+    expect((await machines.pass(old.ended))?.message).toContain('has removed c');
+  });
+});
+
+it('SEEKERS-2: two nodes of one id do not each found with the same followers', async () => {
+  const machines = new ClusterMachines({ bootstrap: { expect: 3 }, discovery: seeds(['b', 'c']) });
+  const founded = new Set<string>();
+  const join = (id: string, machine?: string): void =>
+    void machines.join(id, {}, machine).then((node) => founded.add(node.id), () => undefined);
+  for (const id of 'bca') join(id);
+  await machines.time.run(300);
+  join('a', 'twin');
+  await machines.time.run(6_000);
+  expect(founded.size).toBe(1);
+});

@@ -47,6 +47,10 @@ export class ClusterActors {
     this.routes = new ShardRoutes(parts);
   }
 
+  get isStopping(): boolean {
+    return this.#isStopping;
+  }
+
   /** A thread here wants a reference to one. */
   want(standIn: StandIn, request: ActorRequest, stateBytes: number): void {
     if (request.follows === undefined) this.routes.want(standIn, request);

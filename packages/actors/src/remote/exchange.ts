@@ -227,8 +227,9 @@ export class Exchange {
   leave(): Promise<void> {
     const hasMail = (): boolean => this.#ready.waits ||
       this.#outgoing.hasMail || this.#standIns.awaitWithMail || this.#handOns.areOpen;
+    const isStopping = (): boolean => this.clusterActors.isStopping;
     return this.clusterActors.leave(() =>
-      drain(this.#thread, this.#peers, hasMail).then(() => this.#parts.seat.leave()));
+      drain(this.#thread, this.#peers, hasMail, isStopping).then(() => this.#parts.seat.leave()));
   }
 
   async close(): Promise<void> {

@@ -104,8 +104,8 @@ export class Entrance {
       // This node has a cluster, and has yet to open its log (ENTRANCE-1).
       send(message.address, { kind: 'waiting', asked: message.asked });
     } else if (message.kind === 'join') {
-      const { seekers, address, asked } = message;
-      this.#seekers.merge(seekers);
+      const { seekers, address, asked, node } = message;
+      this.#seekers.merge(seekers, node.id);
       send(address, { kind: 'seekers', asked, seekers: this.#founders });
     } else if (message.kind === 'waiting') {
       this.#isWaiting = true;

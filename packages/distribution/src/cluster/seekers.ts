@@ -57,12 +57,13 @@ export class Seekers {
     if (own !== undefined) this.#known.set(this.#own, { ...own, follows: id, followsDisk: disk });
   }
 
-  /** Learns what another node knows. */
-  merge(seekers: readonly Seeker[]): void {
+  /** Learns what another node knows. @param sender its id: it knows best which disk it has */
+  merge(seekers: readonly Seeker[], sender?: string): void {
     for (const seeker of seekers) {
       const known = this.#known.get(seeker.id);
       const isNew = known === undefined && this.#known.size < SEEKERS_MAX;
-      const isLater = known?.follows === '' && seeker.id !== this.#own;
+      const hasNewDisk = seeker.id === sender && known !== undefined && known.disk !== seeker.disk;
+      const isLater = (known?.follows === '' || hasNewDisk) && seeker.id !== this.#own;
       if (isNew || isLater) this.#known.set(seeker.id, seeker);
     }
   }

@@ -67,3 +67,14 @@ it('SEEKERS-2: two nodes of one id do not each found with the same followers', a
   await machines.time.run(6_000);
   expect(founded.size).toBe(1);
 });
+
+it('SEEKERS-2: the follower of a lost disk counts again once its own is emptied', async () => {
+  const machines = new ClusterMachines({ bootstrap: { expect: 3 } });
+  const joins: Promise<unknown>[] = [];
+  for (const [id, isEmptied] of [['a'], ['b'], ['a', true], ['c'], ['b', true]] as const) {
+    if (isEmptied) await machines.crash(id).then(() => machines.replace(id));
+    joins.push(machines.join(id).then(({ node }) => node, () => undefined));
+    await machines.time.run(1_500);
+  }
+  expect(await machines.pass(Promise.all(joins.slice(2)))).toEqual([...'acb']);
+});

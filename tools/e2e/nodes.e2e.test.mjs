@@ -98,6 +98,19 @@ test('a node with another secret is told so while it tries, and is counted', LON
   }
 });
 
+test('CLUSTER-C3: a new folder gets the id of a former node by --reuse-id only', LONG, async () => {
+  place = makeFolder();
+  const [first, second] = await freeAddresses(2);
+  await start('a', first, '--found');
+  const b = await start('b', second, '--join', first);
+  b.child.kill('SIGINT');
+  await b.ended;
+  const anew = ['--join', first, '--folder=new'];
+  expect(await launch('b', second, ...anew).ended)
+    .toMatchObject({ status: 1, stderr: expect.stringContaining('(--reuse-id)') });
+  await start('b', second, ...anew, '--reuse-id');
+});
+
 test('other nodes reach a node at its --public address', LONG, async () => {
   place = makeFolder();
   const [first, second] = await freeAddresses(2);

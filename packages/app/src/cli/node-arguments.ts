@@ -27,6 +27,7 @@ const ADDRESSES = ['listen', 'public', 'join', 'dns', 'etcd'] as const;
 /** Lines of help on the options, aligned. */
 export const NODE_HELP: string = `\
   --id ID           of this node, unlike every other's
+  --reuse-id        take the id of a former node, whose folder is gone for good
   --listen ADDRESS  tcp://host:port, ws://host:port or unix:/path
                     (default: ${LISTEN})
   --public ADDRESS  where other nodes reach this one (default: as --listen)
@@ -44,6 +45,7 @@ ${PARTS_HELP}
 
 const OPTIONS = {
   id: { type: 'string' },
+  'reuse-id': { type: 'boolean' },
   listen: { type: 'string' },
   public: { type: 'string' },
   join: { type: 'string' },
@@ -129,6 +131,7 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
     script: module,
     options: {
       id,
+      ...((line.has('reuse-id') || file.has('reuse-id')) && { reuseId: true }),
       cluster: text('cluster') ?? CLUSTER,
       listen,
       ...partsOf(text, listen),

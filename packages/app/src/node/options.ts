@@ -11,6 +11,11 @@ import { transportFor } from './transport.js';
 export interface NodeOptions {
   /** This node's id, unlike every other node's. */
   readonly id: string;
+  /**
+   * Takes the id of a former node with an empty folder. Only if the old one will never run again.
+   * @default false
+   */
+  readonly reuseId?: boolean;
   /** Name of the cluster, the same on all nodes. */
   readonly cluster: string;
   /** Where this node listens: `tcp://host:port`, `ws://host:port` or `unix:/path`. */
@@ -68,7 +73,9 @@ export type NodePlace = Omit<NodeOptions, 'system' | 'secretFile' | 'seeds'> &
 
 const TEXTS = ['id', 'cluster', 'listen', 'folder', 'root'] as const;
 const PARTS = ['transport', 'discovery', 'membership', 'consensus', 'gpu'] as const;
-const KEYS = [...TEXTS, 'publicAddress', 'seeds', 'bootstrap', 'secretFile', ...PARTS, 'system'];
+const KEYS = [
+  ...TEXTS, 'reuseId', 'publicAddress', 'seeds', 'bootstrap', 'secretFile', ...PARTS, 'system',
+];
 
 /**
  * Only that everything is there; what it means is checked by the layers that use it.

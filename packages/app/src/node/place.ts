@@ -20,6 +20,7 @@ export const place: ActorCluster = cluster(import.meta.url, 'place', async (comp
     ...(node.consensus && await makePart(node.consensus, context)),
     ...(node.membership && { timings: await makePart(node.membership, context) }),
     id,
+    reuseId: node.reuseId ?? false,
     cluster: node.cluster,
     address: listen,
     ...(node.publicAddress !== undefined && { publicAddress }),

@@ -25,8 +25,10 @@ function door() {
     cluster: 'c', hasRaft: false, consensus: group, log, send, removedStart: () => 0,
     joinedIndex: 2,
   });
-  const ask = (of: NodeStart): Promise<void> => admission.join(
-    { kind: 'join', node: of, address: 'there', asked: 'here', hasRaft: false, seekers: [] });
+  const ask = (of: NodeStart): Promise<void> => admission.join({
+    kind: 'join', node: of, address: 'there', asked: 'here', hasRaft: false, reuseId: true,
+    seekers: [],
+  });
   const remove = async (of: NodeStart): Promise<void> => {
     const command = encodeCommand({ kind: 'remove', id: of.id, boot: of.boot });
     await log.reached(await group.propose(command));
@@ -93,6 +95,7 @@ it('REGISTRY-4: a superseded node does not let itself in', async () => {
     await ask(start);
     await remove(start);
   }
-  expect(await admission.admit(node('b', 3), true)).toMatch(/^b has joined with another storage/);
+  expect(await admission.admit(node('b', 3), { isOwn: true }))
+    .toMatch(/^b has joined with another storage/);
   expect(log.registry.node('b')).toBeUndefined();
 });

@@ -1,6 +1,9 @@
 /**
  * How a member lets others in and out: it proposes what they ask for, and answers when the log has
  * decided. Whoever gets no answer asks again, anybody.
+ *
+ * ADMISSION-1 (CLUSTER-C3): a new disk is a new id, unless whoever starts it answers for the end of
+ *   the old one (decision 0051).
  */
 import type { Consensus } from '../contract.js';
 import { DistributionError } from '../errors.js';
@@ -26,6 +29,18 @@ export interface AdmissionParts {
   readonly send: (address: string, message: ClusterMessage) => void;
 }
 
+interface Circumstances {
+  /** It is this node: if it leads, the group counts on no other disk of its id. */
+  readonly isOwn?: boolean;
+  /** As in its `ClusterOptions`. */
+  readonly reuseId?: boolean;
+}
+
+function usedBefore(id: string): string {
+  return `the id ${id} was that of a node with another disk: take a new id, or give reuseId ` +
+    '(--reuse-id) if that disk will never run again';
+}
+
 /** Nodes that are let in at once; more ask again. */
 const ADMITTING_MAX = 256;
 
@@ -41,9 +56,11 @@ export class Admission {
   /**
    * Lets a node in, if there is a leader. Resolves with why it cannot be a member, or with
    * undefined if it is one or nothing is decided yet.
-   * @param isOwn it is this node: if it leads, the group counts on no other disk of its id
    */
-  async admit(node: NodeStart, isOwn: boolean = false): Promise<string | undefined> {
+  async admit(
+    node: NodeStart,
+    { isOwn = false, reuseId = false }: Circumstances,
+  ): Promise<string | undefined> {
     const { consensus, log, joinedIndex } = this.#parts;
     const { boot } = node;
     const isBusy = this.#admitting.has(boot) || this.#admitting.size >= ADMITTING_MAX;
@@ -56,6 +73,7 @@ export class Admission {
       await log.reached(consensus.status().committedIndex);
       // No port lies between a node and a consensus such as etcd.
       if (isOwn && log.registry.isSuperseded(node.id, joinedIndex)) return superseded(node.id);
+      if (!reuseId && log.registry.hadOtherDisk(node)) return usedBefore(node.id);
       const leads = isOwn && this.#parts.hasRaft && consensus.status().role === 'leader';
       if (!leads && this.#mustWait(node)) return undefined;
       // Not left to the log: if the old disk's removal came first there, the new one would be in
@@ -83,7 +101,7 @@ export class Admission {
     return log.registry.node(id) === undefined && consensus.members().includes(id) !== isFounding;
   }
 
-  async join({ node, address, asked, hasRaft }: MessageOf<'join'>): Promise<void> {
+  async join({ node, address, asked, hasRaft, reuseId }: MessageOf<'join'>): Promise<void> {
     const { cluster, consensus, log, removedStart, send } = this.#parts;
     const { boot } = node;
     // Gossip also knows starts that never joined, and would stop each one below them.
@@ -93,7 +111,7 @@ export class Admission {
       return;
     }
     const own = this.#parts.hasRaft;
-    const reason = hasRaft === own ? await this.admit(node) : otherConsensus(own);
+    const reason = hasRaft === own ? await this.admit(node, { reuseId }) : otherConsensus(own);
     if (reason !== undefined) send(address, { kind: 'refused', boot, reason });
     else if (log.registry.has(node)) {
       const { committedIndex, committedEntry } = consensus.status();

@@ -270,7 +270,7 @@ export class ClusterNode implements Cluster {
     const { isBehind, index } = this.#log;
     const isLed = consensus.status().leader !== undefined;
     if (isWaiting && !isBehind && isLed) {
-      void this.#admission.admit(start, true).then((reason) => {
+      void this.#admission.admit(start, { isOwn: true }).then((reason) => {
         if (reason !== undefined) this.#refuse(reason);
       });
       return;
@@ -278,8 +278,8 @@ export class ClusterNode implements Cluster {
     const asked = this.#anybody();
     if (asked === undefined) return;
     if (isWaiting || (isBehind && !this.#farewell.hasBegun)) {
-      const hasRaft = options.consensus === undefined;
-      send(asked, { kind: 'join', node: start, address, asked, hasRaft, seekers: [] });
+      const own = { node: start, address, hasRaft: options.consensus === undefined };
+      send(asked, { kind: 'join', ...own, asked, reuseId: false, seekers: [] });
     } else if (this.#farewell.hasBegun || !isLed) {
       // Most addresses of discovery may be those of nodes that are gone.
       for (const to of new Set([asked, this.#others()[0]?.address ?? asked]))

@@ -68,7 +68,7 @@ describe('CLUSTER-C1: a cluster is born once', () => {
     await machines.crash('b');
     machines.replace('b');
     await machines.until(() => a?.nodes().length === 2);
-    const b = await machines.pass(machines.join('b'));
+    const b = await machines.pass(machines.join('b', { reuseId: true }));
     expect(b.number).toBe(4);
     expect(await machines.pass(b.consensus.propose(Uint8Array.of(1)))).toBeGreaterThan(4);
     await machines.pass(b.leave());
@@ -80,7 +80,7 @@ describe('CLUSTER-C1: a cluster is born once', () => {
     machines.replace('b');
     await machines.until(() => a?.nodes().length === 2);
     const heard = vi.spyOn(Entrance.prototype, 'receive');
-    const b = await machines.pass(machines.join('b')) as ClusterNode;
+    const b = await machines.pass(machines.join('b', { reuseId: true })) as ClusterNode;
     const answers = heard.mock.calls.flat().filter(({ kind }) => kind === 'earlierStarts');
     heard.mockRestore();
     expect(answers).not.toEqual([]);
@@ -130,7 +130,7 @@ describe('CLUSTER-C3: a node that starts again', () => {
     await expect(machines.pass(machines.join('a', options))).rejects.toMatchObject({
       code: 'DISTRIBUTION_NODE_CORRUPT',
       message: 'the storage memory is that of a member and has no raft/log-*: restore it, or ' +
-        'join with an empty one',
+        'join with an empty one and a new id',
     });
   });
 
@@ -146,7 +146,7 @@ describe('CLUSTER-C3: a node that starts again', () => {
       .rejects.toMatchObject({
         code: 'DISTRIBUTION_NODE_CORRUPT',
         message: 'the storage memory is that of a member and does not say of which cluster: ' +
-          'restore its cluster/node.json, or join with an empty one',
+          'restore its cluster/node.json, or join with an empty one and a new id',
       });
   });
 

@@ -182,7 +182,7 @@ it('a new disk leaves the leases of its id to a node that is cut off, until they
     machines.network.cut(other, 'c');
   }
   await machines.until(() => a.nodes().length === 2);
-  const anew = await machines.pass(machines.join('c', {}, 'z'));
+  const anew = await machines.pass(machines.join('c', { reuseId: true }, 'z'));
   await machines.pass(anew.consensus.propose(Uint8Array.of(1)));
   expect(await machines.pass(wasHeld)).toBe(false);
 });

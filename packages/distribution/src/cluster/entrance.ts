@@ -21,6 +21,7 @@ export interface EntranceParts {
   readonly disk: NodeDisk;
   readonly address: string;
   readonly publicAddress?: string | undefined;
+  readonly reuseId: boolean;
   readonly seedList: SeedList;
   /** Nodes that must have met to found a cluster. */
   readonly founders: number;
@@ -143,8 +144,8 @@ export class Entrance {
   }
 
   #ask(): void {
-    const { disk, address, send } = this.#parts;
-    const own = { node: disk.start, address, hasRaft: disk.record.hasRaft };
+    const { disk, address, reuseId, send } = this.#parts;
+    const own = { node: disk.start, address, hasRaft: disk.record.hasRaft, reuseId };
     for (const asked of this.#addresses)
       send(asked, { kind: 'join', ...own, asked, seekers: this.#founders });
   }

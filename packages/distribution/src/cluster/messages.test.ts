@@ -12,7 +12,10 @@ const report = { id: 'a', boot: 'b', sequence: 1, ageMs: 0.5, gpus: [], load: ME
 const ping = { kind: 'ping', target: 'b', sequence: 7, from, updates: [from] } as const;
 
 const messages: readonly ClusterMessage[] = [
-  { kind: 'join', node, address: 'at a', asked: 'at b', hasRaft: true, seekers: [seeker] },
+  {
+    kind: 'join', node, address: 'at a', asked: 'at b', hasRaft: true, reuseId: false,
+    seekers: [seeker],
+  },
   { kind: 'seekers', asked: 'at b', seekers: [] },
   { kind: 'waiting', asked: 'at b' },
   { kind: 'earlierStarts', boot: 'b', starts: 3 },

@@ -57,6 +57,8 @@ export type ClusterMessage =
       readonly asked: string;
       /** As in its `NodeRecord`. */
       readonly hasRaft: boolean;
+      /** See ADMISSION-1. */
+      readonly reuseId: boolean;
       /** Of a node without a cluster that may found one; otherwise empty. */
       readonly seekers: readonly Seeker[];
     }
@@ -200,7 +202,7 @@ export function requireReport(value: LoadReport): void {
 }
 
 const messageForm = oneOf<ClusterMessage>({
-  join: { node, address, asked: address, hasRaft: flag, seekers },
+  join: { node, address, asked: address, hasRaft: flag, reuseId: flag, seekers },
   seekers: { asked: address, seekers },
   waiting: { asked: address },
   earlierStarts: { boot: token, starts: count },

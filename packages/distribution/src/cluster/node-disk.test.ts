@@ -21,6 +21,7 @@ describe('CLUSTER-C3: what a node remembers', () => {
   it('is one node\'s at a time, and no other\'s', async () => {
     const storage = memoryStorage();
     const disk = await open(storage);
+    await disk.write({ clusterId: 'x' });
     await expect(open(storage)).rejects.toMatchObject({
       code: 'DISTRIBUTION_STORAGE_IN_USE',
       message: 'another node has the storage memory: this process',
@@ -33,14 +34,15 @@ describe('CLUSTER-C3: what a node remembers', () => {
     await (await open(storage)).close(); // the refusal has let go of it
   });
 
-  it('takes another name of the cluster until it has one', async () => {
+  it('takes another id, or name of the cluster, until it has a cluster', async () => {
     const storage = memoryStorage();
-    await (await open(storage, 1, 'a', 'shpo')).close();
+    await (await open(storage, 1, 'b', 'shpo')).close();
     const disk = await open(storage);
-    expect(disk.record).toMatchObject({ cluster: 'shop', start: 2 });
+    expect(disk.record).toMatchObject({ id: 'a', cluster: 'shop', start: 2 });
     await disk.write({ clusterId: 'x' });
     await disk.close();
     await expect(open(storage, 1, 'a', 'farm')).rejects.toThrow('shop, not of a of farm');
+    await expect(open(storage, 1, 'b')).rejects.toThrow('shop, not of b of shop');
   });
 
   it.each(['', 'a letter', '{"id":"a"}'])('is refused where the file holds %j', async (text) => {

@@ -80,9 +80,9 @@ export class NodeDisk {
     }
     try {
       const known = readRecord(await storage.read(FILE), storage.place);
-      // A name that was refused may be corrected.
+      // A name or an id that was refused may be corrected.
       const isFree = known?.clusterId === '' && known.follows === '';
-      if (known !== undefined && (known.id !== id || (known.cluster !== cluster && !isFree))) {
+      if (known !== undefined && !isFree && (known.id !== id || known.cluster !== cluster)) {
         throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
           `the storage ${storage.place} is that of the node ${known.id} of the cluster ` +
           `${known.cluster}, not of ${id} of ${cluster}`);
@@ -94,7 +94,7 @@ export class NodeDisk {
         followsDisk: '', start: 0,
       };
       const before = known ?? { ...first, disk: drawToken(random) };
-      const record = { ...before, cluster, hasRaft, boot: '' };
+      const record = { ...before, id, cluster, hasRaft, boot: '' };
       const node = new NodeDisk(storage, () => lock.release(), record);
       await node.write({ start: before.start + 1, boot: drawToken(random) });
       return node;

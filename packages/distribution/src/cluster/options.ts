@@ -53,6 +53,12 @@ export interface ClusterOptions {
    * @default false
    */
   readonly bootstrap?: Bootstrap;
+  /**
+   * Lets a node with an empty storage take the id of one that has left or was removed. Give it only
+   * if the old storage will never run again: both might vote as one. Of no use once it has joined.
+   * @default false
+   */
+  readonly reuseId?: boolean;
   /** Keeps files under `cluster/` and `raft/`. One node at a time. */
   readonly storage: Storage;
   readonly clock: Clock;
@@ -124,11 +130,12 @@ export interface ClusterOptions {
 
 type Optional =
   'discovery' | 'bootstrap' | 'gpus' | 'timings' | 'loadMs' | 'joinMs' | 'quorumMs' | 'unmetMs' |
-  'votersMax' | 'compaction' | 'witness' | 'onWaiting';
+  'votersMax' | 'compaction' | 'witness' | 'onWaiting' | 'reuseId';
 
 export const clusterDefaults: Readonly<Required<Pick<ClusterOptions, Optional>>> = Object.freeze({
   discovery: seeds([]),
   bootstrap: false,
+  reuseId: false,
   gpus: Object.freeze([]),
   timings: swimPresets.lan,
   loadMs: 2_000,
@@ -163,6 +170,8 @@ export function resolveClusterOptions(options: ClusterOptions): ResolvedClusterO
   requireText('publicAddress', resolved.publicAddress ?? resolved.address, 256);
   requireInteger('gpus', resolved.gpus.length, { min: 0, max: MAX_GPUS_PER_NODE });
   for (const name of DURATIONS) requireInteger(name, resolved[name], { min: 1, max: 2 ** 31 - 1 });
+  if (typeof resolved.reuseId !== 'boolean')
+    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'reuseId must be true or false');
   const { bootstrap, discovery, votersMax } = resolved;
   requireInteger('votersMax', votersMax, { min: 1, max: VOTERS_MAX });
   if (votersMax % 2 === 0) {

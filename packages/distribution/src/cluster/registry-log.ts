@@ -58,7 +58,7 @@ export async function requireRaftLog(storage: Storage): Promise<void> {
   if (copies.length === 0 || logs.length > 0) return;
   throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
     `the storage ${storage.place} is that of a member and has no ${RAFT_LOGS}*: restore it, or ` +
-    'join with an empty one');
+    'join with an empty one and a new id');
 }
 
 /**
@@ -70,7 +70,7 @@ export async function requireNoLog(storage: Storage): Promise<void> {
   if (copies.length + logs.length === 0) return;
   throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
     `the storage ${storage.place} is that of a member and does not say of which cluster: ` +
-    'restore its cluster/node.json, or join with an empty one');
+    'restore its cluster/node.json, or join with an empty one and a new id');
 }
 
 /** See the file's header. */

@@ -91,6 +91,11 @@ export class Registry {
     return this.#gone.get(id)?.start ?? 0;
   }
 
+  /** Whether a node that went had this id with another disk. */
+  hadOtherDisk({ id, disk }: NodeStart): boolean {
+    return (this.#gone.get(id)?.disk ?? disk) !== disk;
+  }
+
   /** See REGISTRY-4. @param joinedIndex of the log, when the disk came to the cluster */
   isSuperseded(id: string, joinedIndex: number): boolean {
     return joinedIndex < ((this.#nodes.get(id) ?? this.#gone.get(id))?.generation ?? 0);

@@ -7,7 +7,7 @@ import { ConsensusFacade } from './consensus-facade.js';
 
 /** A cluster of a, who leads if anybody does; all share one log. */
 async function founded() {
-  const machines = new ClusterMachines({ unmetMs: 5_000 });
+  const machines = new ClusterMachines({ unmetMs: 5_000, reuseId: true });
   const log = single({ id: 'a' });
   const group = { isLed: true };
   class Seat extends ConsensusFacade {

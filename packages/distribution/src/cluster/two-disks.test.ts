@@ -15,10 +15,34 @@ async function replaced(fault: 'crash' | 'isolate' = 'crash') {
   const { machines, nodes: [a, b, old] } = await started([...'abc'], { timings: swimPresets.lan });
   await machines[fault]('c');
   await machines.until(() => !a.consensus.members().includes('c'));
-  const heir = await machines.pass(machines.join('c', { discovery: seeds(['a']) }, 'new'));
+  const options = { discovery: seeds(['a']), reuseId: true };
+  const heir = await machines.pass(machines.join('c', options, 'new'));
   await machines.time.run(5_000);
   return { machines, a, b, old, heir };
 }
+
+describe('ADMISSION-1 (CLUSTER-C3): the id of a node that went', () => {
+  it.each(['crash', 'leave'])('by a %s stays with its disk', async (how) => {
+    const { machines, nodes: [a, , c] } = await started([...'abc']);
+    if (how === 'leave') await machines.pass(c.leave());
+    await machines.crash('c');
+    await machines.until(() => !a.consensus.members().includes('c'));
+    await expect(machines.pass(machines.join('c', {}, 'new'))).rejects.toMatchObject({
+      code: 'DISTRIBUTION_JOIN_REFUSED',
+      message: 'the id c was that of a node with another disk: take a new id, or give reuseId ' +
+        '(--reuse-id) if that disk will never run again',
+    });
+    expect((await machines.pass(machines.join('c'))).start).toBe(2);
+    // The storage that was refused is good for the new id.
+    expect((await machines.pass(machines.join('d', {}, 'new'))).id).toBe(a.id);
+  });
+
+  it('is asked for once', async () => {
+    const { machines, a, heir } = await replaced();
+    await machines.pass(heir.leave());
+    expect((await machines.pass(machines.join('c', {}, 'new'))).id).toBe(a.id);
+  });
+});
 
 describe('REGISTRY-4: a disk whose id has passed to another', () => {
   it('makes no second majority', async () => {

@@ -311,8 +311,8 @@ class ClusterSimulation {
       ...parts,
       transport: this.#degradation.transport(host, parts),
       witness: this.#safety.witness(id),
-      id,
-      address,
+      id, address,
+      reuseId: machine.hasLostDisk,
       cluster: 'simulated',
       discovery: {
         name: 'the machines', find: async () => this.#machines.map((each) => each.address),

@@ -38,3 +38,8 @@ export function actorId(low: number, high: number): ActorId {
   const node = high >>> NODE_SHIFT;
   return { node, index: indexOfId(low), generation: generationOfId(low, high) };
 }
+
+/** An id without its node, as one number. */
+export function idKey(low: number, high: number): number {
+  return (low >>> 0) + (high & 0xffff) * 2 ** 32;
+}

@@ -10,7 +10,7 @@
  *   no owner, left the mark. The spawner looks for it after the store of `owner`, as the marker
  *   looks at `owner` after its mark: so one of the two forwards it (NOTICE-1).
  */
-import { generationOfId } from './actor-id.js';
+import { generationOfId, idHigh } from './actor-id.js';
 import { ActorBlock } from './layouts.js';
 import { ACTOR_HEAP_SIZE } from './limits.js';
 import type { Mailboxes } from './mailbox.js';
@@ -55,6 +55,15 @@ export class NewBlocks {
     }
     words[block + HEAP_WORD] = heap.word(words[block + HEAP_BLOCK]);
     return actor;
+  }
+
+  /** Gives a reserved block the id that `publish` would. */
+  identify(actor: number): IdWords {
+    const { words, blocks, node } = this.mail;
+    const block = blocks + actor * BLOCK_WORDS;
+    words[block + ID_LOW] |= actor;
+    words[block + ID_HIGH] ||= idHigh(0, node);
+    return { low: words[block + ID_LOW], high: words[block + ID_HIGH] };
   }
 
   /** SPAWN-1. @param starts its owner has to start it; else it runs at its first message */

@@ -1,5 +1,5 @@
 /** The object behind an ActorRef: two words and the thread that holds them. */
-import { indexOfId } from './actor-id.js';
+import { idKey, indexOfId } from './actor-id.js';
 import type { AnyBehaviour } from './contract/behaviour.js';
 import { ActorsError } from './errors.js';
 import type { TargetObject } from './generated/senders.js';
@@ -92,6 +92,10 @@ export class ActorRefObject implements ActorRef {
 
   get id(): ActorId {
     return this.home.idOf(this.low, this.high);
+  }
+
+  get localId(): number {
+    return idKey(this.low, this.high);
   }
 
   get alive(): boolean {

@@ -33,6 +33,8 @@ export interface SpawnPlace {
   readonly parent: number;
   /** Of a singleton's lease. */
   readonly epoch?: number;
+  /** Control thread only: may monitor the actor, which has no owner yet. It must not throw. */
+  readonly beforeStart?: (id: IdWords) => void;
 }
 
 /** An id's two words. */
@@ -98,6 +100,10 @@ export function placeActor(thread: ActorThread, image: SpawnImage, place: SpawnP
   words[block + RESTART_TYPE] = place.restartType;
   words[block + PARENT] = place.parent;
   if (place.epoch) setEpoch(thread, actor, place.epoch);
+  if (place.beforeStart !== undefined) {
+    thread.relations.reopen(actor);
+    place.beforeStart(thread.newBlocks.identify(actor));
+  }
   return thread.newBlocks.publish(actor, place.placement, true);
 }
 

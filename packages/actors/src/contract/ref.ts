@@ -34,7 +34,16 @@ export interface ActorRef<P = unknown> {
   readonly room: number;
   /** Sends and returns a promise that always settles; what tell throws is its rejection. */
   readonly ask: Ask<P>;
+  /**
+   * The actor in the cluster. For one of another node, that is known from when it is found until it
+   * has ended; before and after, this is an id of this node. A table wants `localId`.
+   */
   readonly id: ActorId;
+  /**
+   * A key for a `Map`: it never changes, and the `ref` of `down` and `exited` has it too. The same
+   * on all threads of this system, and of no meaning to another. Each `actorOn` gives its own.
+   */
+  readonly localId: number;
   /** False once the actor has ended for good. */
   readonly alive: boolean;
   /**

@@ -14,7 +14,7 @@
  * BOND-5: a new link or an exit costs the same however many links the stand-in has. All are read
  *   only at the signal `related`, as after an unlink, which does not say whose it was.
  */
-import { indexOfId } from '../actor-id.js';
+import { idKey, indexOfId } from '../actor-id.js';
 import { exitEvent, readExit } from '../exit-event.js';
 import { ActorBlock } from '../layouts.js';
 import { Signal } from '../phases.js';
@@ -24,7 +24,6 @@ import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
-import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import { ifRoom } from './stand-ins.js';
 import type { StandIns } from './stand-ins.js';
@@ -34,6 +33,9 @@ export interface BondsParts {
   readonly border: Border;
   readonly standIns: StandIns;
 }
+
+/** As in `FrameKind.link`. */
+type ToldLink = Pick<Frame, 'fromLow' | 'fromHigh' | 'number' | 'detail'>;
 
 const NO_EXIT = 0;
 
@@ -88,6 +90,13 @@ export class Bonds {
     if (passing !== undefined) this.look(passing);
   }
 
+  /** A node is gone before it could tell of a link (TETHER-1). */
+  lost(peer: Peer, own: IdWords, { low: fromLow, high: fromHigh }: IdWords): void {
+    const detail = exitEvent('nodeLost', true, 1);
+    if (this.#parts.thread.isAlive(own.low, own.high))
+      this.#link(peer, own, { fromLow, fromHigh, number: -1, detail });
+  }
+
   /** The end of its actor has broken all links of a stand-in. */
   broken(standIn: StandIn): void {
     this.#known.delete(standIn);
@@ -134,7 +143,7 @@ export class Bonds {
   }
 
   /** False without room. */
-  #link(peer: Peer, own: IdWords, { fromLow, fromHigh, number, detail: exit }: Frame): boolean {
+  #link(peer: Peer, own: IdWords, { fromLow, fromHigh, number, detail: exit }: ToldLink): boolean {
     const { thread, standIns } = this.#parts;
     const { relations } = thread;
     const other = { low: fromLow, high: fromHigh };

@@ -17,7 +17,7 @@
  */
 import { msgpackCodec } from '@ganglion/runtime';
 import type { Codec } from '@ganglion/runtime/contract';
-import { idLow, indexOfId } from '../actor-id.js';
+import { idKey, idLow, indexOfId } from '../actor-id.js';
 import { packShape, unpackShape } from '../behaviour-shape.js';
 import type { MessageShape, ResultShape } from '../behaviour-shape.js';
 import { textOf } from '../errors.js';
@@ -28,7 +28,6 @@ import { decodeUtf8 } from '../utf8.js';
 import { valueCodec } from '../value-codec.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
-import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 

@@ -43,6 +43,7 @@ import { Shapes } from './shapes.js';
 import { Stalls } from './stalls.js';
 import { StandIns } from './stand-ins.js';
 import { Strangers } from './strangers.js';
+import { Tethers } from './tethers.js';
 import { missing } from './told-exit.js';
 import type { ToldExit } from './told-exit.js';
 import { Watches } from './watches.js';
@@ -69,6 +70,7 @@ export class Exchange {
   readonly #requests: Requests;
   readonly #watches: Watches;
   readonly #bonds: Bonds;
+  readonly #tethers: Tethers;
   readonly #strangers: Strangers;
   readonly #handOns: HandOns;
   readonly #reception: Reception;
@@ -97,6 +99,7 @@ export class Exchange {
     const incoming = (this.#incoming = new IncomingMail(mail));
     const watches = (this.#watches = new Watches(thread, border, blocks, ready));
     const bonds = (this.#bonds = new Bonds({ thread, border, standIns }));
+    const tethers = (this.#tethers = new Tethers({ thread, border, bonds }));
     const lives = {
       found: (standIn: StandIn, actor: IdWords) => this.#found(standIn, actor),
       end: (standIn: StandIn, exit: ToldExit) => this.#end(standIn, exit),
@@ -104,7 +107,7 @@ export class Exchange {
     const strangers = (this.#strangers = new Strangers({ thread, peers, standIns, ...lives }));
     const handOns = (this.#handOns = new HandOns({ border, peers, standIns, strangers, ...lives }));
     const requests = (this.#requests = new Requests({
-      ...parts, border, shapes,
+      ...parts, border, shapes, tethers, watches,
       open: (text, behaviour) => this.clusterActors.shards.open(...keyOf(text), behaviour),
     }));
     this.#destinations = new Destinations({
@@ -116,7 +119,7 @@ export class Exchange {
     const clusterActors = (this.clusterActors = this.#makeClusterActors());
     this.#reception = new Reception({
       ...parts, ...lives, peers, border, standIns, attachments, letters, outgoing, incoming,
-      watches, bonds, handOns, requests, clusterActors,
+      watches, bonds, tethers, handOns, requests, clusterActors,
     });
     for (const neighbour of seat.neighbours()) this.#changed(neighbour);
     seat.take({
@@ -225,7 +228,7 @@ export class Exchange {
 
   /** @throws what the seat throws if nobody can decide it */
   leave(): Promise<void> {
-    const hasMail = (): boolean => this.#ready.waits ||
+    const hasMail = (): boolean => this.#ready.waits || this.#tethers.areOpen ||
       this.#outgoing.hasMail || this.#standIns.awaitWithMail || this.#handOns.areOpen;
     const isStopping = (): boolean => this.clusterActors.isStopping;
     return this.clusterActors.leave(() =>
@@ -258,6 +261,7 @@ export class Exchange {
     this.#incoming.forget(peer);
     this.#watches.forget(peer);
     this.#requests.forgetNode(peer);
+    this.#tethers.forget(peer);
     const exit = missing('nodeLost', `node ${peer.id} is gone`);
     for (const standIn of this.#standIns.ofPeer(peer)) this.#end(standIn, exit);
   }
@@ -271,7 +275,10 @@ export class Exchange {
     if (this.#watches.look(index)) return;
     const standIn = this.#standIns.at(index) ?? this.#begin(index, bits);
     if (standIn === undefined) return;
-    if ((bits & RELATED) !== 0) this.#bonds.look(standIn, bits);
+    if ((bits & RELATED) !== 0) {
+      this.#bonds.look(standIn, bits);
+      this.#tethers.look(standIn, bits);
+    }
     if ((bits & EXITS) !== 0) this.#standIns.signal(standIn, bits & EXITS);
     if (words[block + plain.scheduled] === 0 && mail.hasMail(block)) mail.schedule(index, block);
     if (standIn.actor === undefined) this.clusterActors.routes.look(standIn);
@@ -327,6 +334,7 @@ export class Exchange {
     if (this.clusterActors.lost(standIn, exit)) return;
     this.#destinations.forget(standIn);
     this.#requests.forget(standIn);
+    this.#tethers.answered(standIn);
     this.#handOns.ended(standIn, exit);
     this.#ready.forget(standIn.index);
     this.#standIns.ended(standIn, exit);
@@ -336,6 +344,7 @@ export class Exchange {
     this.#standIns.found(standIn, actor);
     this.#handOns.found(standIn, actor);
     this.#bonds.look(standIn);
+    this.#tethers.answered(standIn);
   }
 
   #receive(from: string, parcel: Parcel): void {

@@ -75,8 +75,10 @@ export const FrameKind = Object.freeze({
   resolved: 28,
   /** Acknowledges an `unlink`, or a `link` with an exit, of the same two actors (BOND-4). */
   unlinked: 29,
+  /** What `spawn` has started as `number` is linked to `fromLow`, `fromHigh`; with 0 no more. */
+  tether: 30,
   /** This word and a payload: another `tell` with the head of the one before, which has no rest. */
-  repeat: 30,
+  repeat: 31,
 });
 
 /** One frame. What its kind does not use is 0. */

@@ -6,12 +6,12 @@
  *   actor it may go. Before, the reference ends with it.
  * HAND-ON-2: the actor is told before any reference names it, so both have one stand-in there.
  */
+import { idKey } from '../actor-id.js';
 import { reasonNumber } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
-import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import type { Peers } from './peers.js';
 import type { StandIns } from './stand-ins.js';

@@ -13,6 +13,7 @@
  * INCOMING-5: slots and heap come free as mail is handled; blocks may take that very mail. So a
  *   message whose references find none is refused, and a sender that finds none is not named.
  */
+import { idKey } from '../actor-id.js';
 import { deadlineAt } from '../asking.js';
 import { ActorsError, textOf } from '../errors.js';
 import type { ActorsErrorCode } from '../errors.js';
@@ -32,7 +33,6 @@ import type { Cargo } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import type { Frame, FrameReader, FrameRun } from './frame.js';
-import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
 import { RunBuffers } from './run-buffers.js';
 import type { Shapes } from './shapes.js';

@@ -9,7 +9,7 @@
  *   without its payload. Without a slot, or long after its receiver's end, it does not come, and is
  *   counted all the same.
  */
-import { indexOfId } from '../actor-id.js';
+import { idKey, indexOfId } from '../actor-id.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
 import { ActorsError } from '../errors.js';
 import { MessageSlot } from '../layouts.js';
@@ -26,7 +26,6 @@ import type { Cargo, Entering } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
-import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import type { Shapes } from './shapes.js';
 import { ifRoom } from './stand-ins.js';

@@ -1,4 +1,5 @@
 /** What a node keeps of another one. */
+import { idKey } from '../actor-id.js';
 import type { Neighbour, ClusterSeat } from '../contract/cluster.js';
 import type { IdWords } from '../spawn.js';
 import type { Frame, PlainTell } from './frame.js';
@@ -54,6 +55,8 @@ export class Peer implements PackTarget {
   readonly standIns = new Map<number, Set<StandIn>>();
   /** The last ENDED_MAX stand-ins that ended, by `idKey` of their actors; all that end with it. */
   readonly ended = new Map<number, StandIn>();
+  /** By the number of its request, the actor there that is linked to it (tethers.ts). */
+  readonly tethers = new Map<number, IdWords>();
   readonly unlinks = new Unlinks();
   /** Watches actors of this node on its behalf (watches.ts); made at the first. */
   deputy: IdWords | undefined;
@@ -173,9 +176,4 @@ export class Peer implements PackTarget {
 
 function bytesOf({ frames, attachment }: Parcel): number {
   return frames.length + (attachment?.length ?? 0);
-}
-
-/** An id without its node, as one number. */
-export function idKey(low: number, high: number): number {
-  return (low >>> 0) + (high & 0xffff) * 2 ** 32;
 }

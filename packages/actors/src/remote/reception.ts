@@ -7,7 +7,7 @@
  * RECEPTION-3: what cannot be handled is told once a second at most, so that it floods no log.
  */
 import type { ReturnCause } from '@ganglion/distribution';
-import { indexOfId } from '../actor-id.js';
+import { idKey, indexOfId } from '../actor-id.js';
 import { EXITS } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { Attachments } from './attachments.js';
@@ -23,12 +23,12 @@ import type { Letters } from './letters.js';
 import type { OutgoingMail } from './outgoing.js';
 import { unpack } from './pack.js';
 import type { Parcel } from './pack.js';
-import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
 import { REPORT_MS } from './refusal-reports.js';
 import type { Requests } from './requests.js';
 import { ifRoom } from './stand-ins.js';
 import type { StrangersParts } from './strangers.js';
+import type { Tethers } from './tethers.js';
 import { exitOf, missing } from './told-exit.js';
 import type { Watches } from './watches.js';
 
@@ -41,6 +41,7 @@ export interface ReceptionParts extends Pick<ExchangeParts, 'thread' | 'seat' | 
   readonly incoming: IncomingMail;
   readonly watches: Watches;
   readonly bonds: Bonds;
+  readonly tethers: Tethers;
   readonly handOns: HandOns;
   readonly requests: Requests;
   readonly clusterActors: ClusterActors;
@@ -105,6 +106,7 @@ export class Reception {
       case FrameKind.behaviour: parts.border.learn(peer, frame); return;
       case FrameKind.unresolved: parts.handOns.take(peer, frame); return;
       case FrameKind.resolved: parts.handOns.resolved(peer, frame); return;
+      case FrameKind.tether: parts.tethers.receive(peer, frame); return;
       case FrameKind.letter:
       case FrameKind.watch:
       case FrameKind.link:

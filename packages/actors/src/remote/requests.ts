@@ -4,6 +4,7 @@
  *
  * REQUEST-1: every request ends: with its actor, or with the end of its stand-in or of its node.
  * REQUEST-2: an actor that was started for a stand-in which has ended meanwhile is killed.
+ * REQUEST-3: an actor is watched before it can start, so that no exit is too early for its reason.
  */
 import type { ExitReason } from '../contract/behaviour.js';
 import { ActorsError, textOf } from '../errors.js';
@@ -21,6 +22,8 @@ import type { Frame } from './frame.js';
 import type { Peer, StandIn } from './peer.js';
 import type { ActorRequest } from './request.js';
 import type { Shapes } from './shapes.js';
+import type { Tethers } from './tethers.js';
+import type { Watches } from './watches.js';
 
 const { argsBlock, argsBytes } = ActorBlock.plain;
 
@@ -28,6 +31,8 @@ export interface RequestsParts {
   readonly thread: ActorThread;
   readonly border: Border;
   readonly shapes: Shapes;
+  readonly tethers: Tethers;
+  readonly watches: Watches;
   /** Where the next actor of another node starts. */
   readonly place: () => Placement;
   /** As `ShardHolder.open`, of what `keyText` has made. */
@@ -69,6 +74,7 @@ export class Requests {
     const { payload, rest } = border.leave(peer, carried, bytes);
     const { number, detail } = this.#begin(standIn);
     peer.send(FrameKind.spawn, { number, detail, low: holdsRefs ? 1 : 0, payload, rest });
+    this.#parts.tethers.asked(standIn, number);
     return undefined;
   }
 
@@ -140,7 +146,7 @@ export class Requests {
   }
 
   #start(peer: Peer, frame: Frame, behaviour: number): IdWords {
-    const { thread, border, shapes, place } = this.#parts;
+    const { thread, border, shapes, place, tethers, watches } = this.#parts;
     const state = shapes.of(behaviour)?.state;
     const carried: Carried = state === undefined
       ? { isValue: true, holdsRefs: frame.low === 1, refs: [] }
@@ -151,7 +157,12 @@ export class Requests {
       throw new ActorsError('ACTORS_VALUE_INVALID', text);
     }
     const image = { behaviour, stateBytes: state?.bytes ?? 0, bytes };
-    return placeActor(thread, image, { placement: place(), restartType: 0, parent: 0 });
+    const beforeStart = (own: IdWords): void => {
+      watches.begin(peer, own);
+      tethers.started(peer, frame.number, own);
+    };
+    return placeActor(thread, image,
+      { placement: place(), restartType: 0, parent: 0, beforeStart });
   }
 
   #find({ kind, payload }: Frame, behaviour: number): IdWords | undefined {

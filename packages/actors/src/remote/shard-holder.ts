@@ -9,7 +9,7 @@
  *   each of that there is a limit, which for the mail is one of standing still; mail that comes
  *   later goes back to its senders.
  */
-import { indexOfId } from '../actor-id.js';
+import { idKey, indexOfId } from '../actor-id.js';
 import type { Lease } from '@ganglion/distribution/contract';
 import { ActorsError } from '../errors.js';
 import { ActorBlock } from '../layouts.js';
@@ -23,7 +23,6 @@ import type { Placement } from '../worker-threads.js';
 import { epochFields, epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Leases } from './leases.js';
-import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
 import { homeOf, SHARDS, shardOf } from './shard-map.js';
 

@@ -9,11 +9,11 @@
  *   another one is known. So per reference the order holds across a move.
  * SHARD-6: a reference that goes to another node names the key there, not the actor.
  */
+import { idKey } from '../actor-id.js';
 import type { ActorThread } from '../thread.js';
 import { decodeUtf8 } from '../utf8.js';
 import { epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
-import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import type { ActorRequest } from './request.js';
 import type { Requests } from './requests.js';

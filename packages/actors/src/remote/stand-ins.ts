@@ -11,7 +11,7 @@
  * STAND-IN-4 (ACTORS-O4): for a sender that waits, nearly all credits go to the remote end, since
  *   each filling costs two switches of threads. The block's next actor has the usual two ends.
  */
-import { indexOfId } from '../actor-id.js';
+import { idKey, indexOfId } from '../actor-id.js';
 import { ActorsError } from '../errors.js';
 import { exitEvent, isSameExit } from '../exit-event.js';
 import { createFinalEnd, freeArgs } from '../final-end.js';
@@ -22,7 +22,6 @@ import { placeStandIn } from '../spawn.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { FrameKind } from './frame.js';
-import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import type { ToldExit } from './told-exit.js';
 

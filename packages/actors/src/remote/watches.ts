@@ -7,7 +7,7 @@
  * WATCH-2: without a free monitor the actor is looked at from time to time, until one is free. Then
  *   the last of several exits is told, and an end as `noActor`.
  */
-import { indexOfId } from '../actor-id.js';
+import { idKey, indexOfId } from '../actor-id.js';
 import type { ExitRecord } from '../exit-event.js';
 import { ActorBlock } from '../layouts.js';
 import { EXITED, Phase, reasonNumber, reasonOf } from '../phases.js';
@@ -16,7 +16,6 @@ import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
-import { idKey } from './peer.js';
 import type { Peer } from './peer.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 import { ifRoom } from './stand-ins.js';

@@ -9,6 +9,7 @@
  * WHEREABOUTS-3: references outlive their actor. Their mail waits until the next one is known.
  * WHEREABOUTS-4: one that goes to another node follows the name there too.
  */
+import { idKey } from '../actor-id.js';
 import { Signal } from '../phases.js';
 import type { ActorThread } from '../thread.js';
 import type { IdWords } from '../spawn.js';
@@ -16,7 +17,6 @@ import { decodeUtf8 } from '../utf8.js';
 import type { Border } from './border.js';
 import { epochFields, epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
-import { idKey } from './peer.js';
 import type { Peer, StandIn } from './peer.js';
 import type { StandIns } from './stand-ins.js';
 import { missing } from './told-exit.js';

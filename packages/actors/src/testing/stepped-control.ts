@@ -129,6 +129,7 @@ export class SteppedControl {
     if (message?.kind === 'news') this.trees.apply(message.news);
     if (message?.kind === 'event') this.#onEvent(message.event);
     if (message?.kind === 'left') for (const end of this.#onLeft.splice(0)) end(message.refusal);
+    if (message?.kind === 'failed') for (const end of this.#onLeft.splice(0)) end(message.text);
   }
 }
 

@@ -39,8 +39,8 @@ async function node(id, options) {
   return consensus;
 }
 
-async function link(endpoint, losesAnswer) {
-  const made = await faultyLink(endpoint, losesAnswer);
+async function link(endpoint, ...faults) {
+  const made = await faultyLink(endpoint, ...faults);
   cleanups.push(made.stop);
   return made;
 }
@@ -154,7 +154,10 @@ describe.skipIf(isAbsent)('etcd()', () => {
     const next = away.lease('trainer');
     await away.propose(bytes('after the claim'));
     cut();
+    const key = btoa(`${group.prefix}/claims/${'1'.padStart(16, '0')}`);
+    const { kvs: [{ lease: ID }] } = await call('/v3/kv/range', { key });
     await holder.stop();
+    await call('/v3/lease/revoke', { ID });
     const { header } = await call('/v3/kv/range', { key: 'YQ==' });
     await call('/v3/kv/compaction', { revision: header.revision, physical: true });
     heal();
@@ -234,7 +237,7 @@ describe.skipIf(isAbsent)('etcd()', () => {
   it('CLUSTER-C7: members come and go; one that was removed has no lease, and waits', async () => {
     const prefix = newPrefix();
     const a = await node('a', { prefix });
-    const b = await node('b', { prefix, founders: [] });
+    const b = await node('b', { prefix, founders: [], leaseMs: 2_000 });
     expect(b.status().role).toBe('observer');
     const proposed = b.propose(bytes('of b'));
     await a.propose(bytes('of a'));
@@ -311,7 +314,8 @@ describe.skipIf(isAbsent)('etcd()', () => {
     const second = await node('a', { prefix });
     expect(await second.propose(bytes('x'))).toBe(1);
     await expect(first.propose(bytes('y'))).rejects.toMatchObject({
-      code: 'DISTRIBUTION_STOPPED', message: 'another process has started as a',
+      code: 'DISTRIBUTION_STOPPED',
+      message: 'another process has started as a; whether what waited takes effect is unknown',
     });
     expect(lease.isHeld()).toBe(false);
   });
@@ -323,4 +327,46 @@ it.skipIf(isAbsent)('a name that is too long for a lease costs no other call', a
   expect(await Promise.allSettled(calls)).toMatchObject([
     { value: 1 }, { reason: { code: 'DISTRIBUTION_OPTION_INVALID' } }, { value: 2 },
   ]);
+});
+
+describe.skipIf(isAbsent)('etcd() between two nodes', () => {
+  const founders = ['a', 'b'];
+
+  it('TURNS-1: the one that is farther away gets its turn', async () => {
+    const group = { prefix: newPrefix(), founders };
+    const { url } = await link(servers.endpoints[0], undefined, 30);
+    const near = await node('a', group);
+    const far = await node('b', { ...group, endpoints: [url] });
+    const proposed = far.propose(bytes('far'));
+    let count = 1;
+    while (count < 1_000 && await near.propose(bytes('near')) === count) count += 1;
+    expect(await proposed).toBeLessThan(1_000);
+  });
+
+  it.each(['removal', 'stop'])('CLUSTER-C6: a %s cuts no lease short', async (how) => {
+    const group = { prefix: newPrefix(), founders };
+    const a = await node('a', { ...group, leaseMs: 2_000 });
+    const b = await node('b', group);
+    const held = await a.lease('trainer');
+    const certainMs = clock.monotonicMs() + held.validForMs();
+    if (how === 'removal') await b.changeMembers({ remove: 'a' });
+    else await a.stop();
+    await expect.poll(() => b.status().leader, { timeout: 2_000 }).toBe('b');
+    await b.lease('trainer');
+    expect(clock.monotonicMs()).toBeGreaterThan(certainMs);
+  });
+
+  it('a lease is not given while the session is in doubt', async () => {
+    const group = { prefix: newPrefix(), founders };
+    let isMute = true;
+    const { url } = await link(servers.endpoints[0], (text) => isMute && /keepalive/.test(text));
+    const held = await (await node('a', group)).lease('trainer');
+    const b = await node('b', { ...group, endpoints: [url], leaseMs: 1_500 });
+    const wasHeld = b.lease('trainer').then((lease) => lease.isHeld());
+    await expect.poll(() => b.status().leader, { timeout: 5_000 }).toBe(undefined);
+    await held.release();
+    await b.read();
+    isMute = false;
+    expect(await wasHeld).toBe(true);
+  });
 });

@@ -3,9 +3,10 @@ import { connect, createServer } from 'node:net';
 
 /**
  * Resolves to `{ url, cut, heal, stop }`. `losesAnswer(request)` is asked of everything that a
- * client sends; where it is true, the connection ends when the server begins to answer.
+ * client sends; where it is true, the connection ends when the server begins to answer. It
+ * reaches the server `delayMs` later.
  */
-export async function faultyLink(endpoint, losesAnswer = () => false) {
+export async function faultyLink(endpoint, losesAnswer = () => false, delayMs = 0) {
   const { port, hostname, protocol } = new URL(endpoint);
   const sockets = new Set();
   let isCut = false;
@@ -22,7 +23,8 @@ export async function faultyLink(endpoint, losesAnswer = () => false) {
     if (isCut) end();
     client.on('data', (bytes) => {
       isLost ||= losesAnswer(bytes.toString('latin1'));
-      upstream.write(bytes);
+      if (delayMs === 0) upstream.write(bytes);
+      else setTimeout(() => upstream.write(bytes), delayMs);
     });
     upstream.on('data', (bytes) => {
       if (isLost) end();

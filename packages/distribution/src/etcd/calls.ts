@@ -23,7 +23,7 @@ export interface Call {
 export const NOT_MADE = -1;
 
 /** Calls of one transaction: etcd takes 128 operations by default. */
-const BATCH_MAX = 100;
+export const BATCH_MAX = 100;
 
 const sizeOf = ({ request }: Call): number => (
   request.kind === 'command' ? request.data.length : 0
@@ -57,19 +57,21 @@ export class Calls {
 
   /** All up to this ticket have taken effect. */
   done(through: number): void {
+    const done: Call[] = [];
     for (const call of this.#calls.values()) {
-      if (call.ticket > through) return;
+      if (call.ticket > through) break;
       this.#calls.delete(call.ticket);
-      call.settle(call.result);
+      done.push(call);
     }
+    // Only now: who is told may make a call, and the others would be sent again with it.
+    for (const { settle, result } of done) settle(result);
   }
 
   /** These have not taken effect and will not. Releases are told so, and tried again. */
   refuse(calls: readonly Call[], error: DistributionError): void {
-    for (const { ticket, request, settle } of calls) {
+    for (const { ticket, request } of calls)
       if (request.kind !== 'release') this.#calls.delete(ticket);
-      settle(error);
-    }
+    for (const { settle } of calls) settle(error);
   }
 
   /** Ends all. */

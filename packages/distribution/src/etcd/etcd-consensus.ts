@@ -22,11 +22,12 @@ import type { EtcdOptions, ResolvedEtcdOptions } from './options.js';
 import { Reads } from './reads.js';
 import { requireEtcd } from './server.js';
 import { Session } from './session.js';
-import { founding } from './transaction.js';
+import { founding, withdrawals } from './transaction.js';
 import { GroupWriter } from './writer.js';
 
 /** Bytes of the commands of one transaction, of which etcd takes 1.5 MiB by default. */
 const TRANSACTION_BYTES_MAX = 1_024 * 1_024;
+const UNKNOWN = 'whether what waited takes effect is unknown';
 
 class EtcdConsensus implements Consensus {
   readonly name = 'etcd';
@@ -59,10 +60,9 @@ class EtcdConsensus implements Consensus {
     const session = this.#session = new Session({
       gateway, clock, leaseMs,
       granted: () => this.#changed(),
-      // Before the first grant nothing was sent that could still take effect.
-      refused: (reason) => calls.refuse(calls.next(bytesMax), refusal(prefix, reason)),
+      refused: (reason) => this.#writer.refuse(reason),
     });
-    this.#writer = new GroupWriter({ id, prefix, bytesMax, gateway, view, session, calls });
+    this.#writer = new GroupWriter({ id, prefix, bytesMax, gateway, view, session, calls, clock });
     this.#leases = new Leases({
       waitersMax: options.leaseWaitersMax,
       view,
@@ -70,7 +70,7 @@ class EtcdConsensus implements Consensus {
       submit: (request, settle) => this.#submit(request, settle),
     });
     const failed = (cause: unknown): void => this.#end(new DistributionError(
-      'DISTRIBUTION_STOPPED', `the group below ${prefix} is gone`, { cause }));
+      'DISTRIBUTION_STOPPED', `the group below ${prefix} is gone; ${UNKNOWN}`, { cause }));
     this.#reads = new Reads({ prefix, max: pendingMax, gateway, view, failed });
     this.#feed = new Feed({
       prefix, gateway, view, clock, silenceMs: leaseMs,
@@ -149,8 +149,7 @@ class EtcdConsensus implements Consensus {
 
   async stop(): Promise<void> {
     this.#end(new DistributionError('DISTRIBUTION_STOPPED',
-      'the consensus was stopped; whether what waited takes effect is unknown'));
-    this.#ending ??= this.#session.end().then(() => this.#gateway.close());
+      `the consensus was stopped; ${UNKNOWN}`));
     await this.#ending;
   }
 
@@ -203,11 +202,11 @@ class EtcdConsensus implements Consensus {
       this.#calls.done(done);
     } else if (this.#hasBegun) {
       this.#end(new DistributionError('DISTRIBUTION_STOPPED',
-        `another process has started as ${id}`));
+        `another process has started as ${id}; ${UNKNOWN}`));
       return;
     }
     if (!isMember) {
-      void this.#session.end();
+      void this.#retire();
       this.#onRemoved();
     }
     if (this.#removals.length > 0 && this.members().length > 1) this.#resumeRemovals();
@@ -221,11 +220,25 @@ class EtcdConsensus implements Consensus {
     this.#stopped = error;
     this.#timer?.cancel();
     this.#feed.close();
+    this.#ending = this.#retire().then(() => this.#gateway.close());
     this.#calls.end(error);
     this.#leases.end(error);
     this.#reads.end(error);
     this.#resumeRemovals();
     this.#view.history.end();
+  }
+
+  /**
+   * Gives the session up. With leases that are held it is left to expire (CLUSTER-C6): their
+   * holders were told for how long they are certain.
+   */
+  async #retire(): Promise<void> {
+    const { grant } = this.#session;
+    const { held } = this.#leases;
+    if (grant === undefined || held.size === 0) return this.#session.end();
+    this.#session.lose(grant);
+    await Promise.all(withdrawals(this.#options.prefix, this.#view, grant.id, held)
+      .map((transaction) => this.#gateway.call('/v3/kv/txn', transaction)));
   }
 
   #resumeRemovals(): void {

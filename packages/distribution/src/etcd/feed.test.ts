@@ -157,3 +157,13 @@ it('fails when the group is gone', async () => {
   await (await tick()).write({ events: [{ type: 'DELETE', kv: group(0, 6) }] });
   expect(failures).toEqual([expect.objectContaining({ code: 'DISTRIBUTION_PREFIX_IN_USE' })]);
 });
+
+it('fails when a silent etcd turns out to be wiped', async () => {
+  let keys = [group(0, 5)];
+  const { time, tick, failures } = await following(() => keys);
+  await tick();
+  keys = [];
+  await time.run(SILENCE_MS);
+  await tick();
+  expect(failures).toMatchObject([{ message: 'its revision is 0, and has been 5' }]);
+});

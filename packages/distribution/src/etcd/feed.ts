@@ -8,7 +8,7 @@ import { OUT_OF_RANGE } from './gateway.js';
 import type { Answer, Gateway, Stream } from './gateway.js';
 import { allBelow, changeOf } from './group-keys.js';
 import type { Change, KeyValue } from './group-keys.js';
-import { groupRevision } from './group-revision.js';
+import { groupRevisionSince } from './group-revision.js';
 import type { GroupView } from './group-view.js';
 
 /** Keys of one answer. */
@@ -87,15 +87,15 @@ export class Feed {
 
   /** Follows the changes, if it does not, and leaves a connection that may be dead. */
   tick(): void {
-    const { prefix, gateway, clock, silenceMs } = this.#options;
+    const { prefix, gateway, view, clock, silenceMs, failed } = this.#options;
     const isSilent = clock.monotonicMs() >= this.#lastMs + silenceMs;
     if (this.#stream !== undefined && (isSilent || this.#stream.endpoint !== gateway.endpoint)) {
       // A member of etcd that is frozen or cut off is left only when a call is lost there.
-      if (isSilent) void groupRevision(gateway, prefix);
+      if (isSilent) groupRevisionSince(gateway, prefix, view).catch(failed);
       this.#isReplaced = true;
       this.#stream.close();
     }
-    if (!this.#isFollowing) this.#follow().catch(this.#options.failed);
+    if (!this.#isFollowing) this.#follow().catch(failed);
   }
 
   close(): void {

@@ -6,6 +6,7 @@
  * `commands/N`   the bytes of a command
  * `members/ID`   a `Member`; the id is in JSON's quotes
  * `claims/EPOCH` a claim on a lease, which lives as long as its session
+ * `turns/ID`     empty: the node is in line to write (turns.ts), which is no change of the group
  */
 
 /** A node that is a member, or was one. */
@@ -57,6 +58,7 @@ const numbered = (n: number): string => String(n).padStart(DIGITS, '0');
 export const commandKey = (index: number): string => `commands/${numbered(index)}`;
 export const claimKey = (epoch: number): string => `claims/${numbered(epoch)}`;
 export const memberKey = (id: string): string => `members/${JSON.stringify(id)}`;
+export const turnKey = (id: string): string => `turns/${JSON.stringify(id)}`;
 
 export function base64(text: string | Uint8Array): string {
   return (typeof text === 'string' ? Buffer.from(text) : Buffer.from(text.buffer, text.byteOffset,

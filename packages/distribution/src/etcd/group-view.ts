@@ -36,6 +36,7 @@ export class GroupView {
   readonly #members = new Map<string, Member>();
   readonly #claims = new Map<number, Claim>();
   readonly #names = new Map<string, number[]>();
+  readonly #turns = new Map<string, number>();
   #group: Omit<GroupText, 'ganglion'> & { readonly revision: number } = NOTHING;
   #revision = 0;
 
@@ -78,6 +79,16 @@ export class GroupView {
     return this.#names.get(name) ?? [];
   }
 
+  /** Epochs of the claims that end with a session. */
+  claimsOf(session: string): readonly number[] {
+    return [...this.#claims.keys()].filter((epoch) => this.claim(epoch)?.session === session);
+  }
+
+  /** Who is in line to write, and since which revision; the first first. */
+  line(): readonly (readonly [id: string, place: number])[] {
+    return [...this.#turns].toSorted(([, a], [, b]) => a - b);
+  }
+
   /**
    * Takes all keys that there are at a revision, sorted by name.
    * @throws DistributionError DISTRIBUTION_PREFIX_IN_USE
@@ -89,6 +100,7 @@ export class GroupView {
     this.#members.clear();
     this.#claims.clear();
     this.#names.clear();
+    this.#turns.clear();
     if (group !== undefined) this.#takeGroup(group);
     const oldest = changes.find(({ key }) => key.startsWith('commands/'));
     const firstIndex = oldest === undefined ? this.#group.commands + 1 : numberOf(oldest.key);
@@ -117,6 +129,10 @@ export class GroupView {
       this.#members.set(JSON.parse(name) as string, JSON.parse(value.toString()) as Member);
     } else if (folder === 'commands' && value !== undefined) {
       if (numberOf(key) === this.history.length + 1) this.history.append(value);
+    } else if (folder === 'turns') {
+      const id = JSON.parse(name) as string;
+      if (value === undefined) this.#turns.delete(id);
+      else this.#turns.set(id, change.revision);
     } else if (folder === 'claims') {
       const epoch = numberOf(key);
       this.#dropClaim(epoch);

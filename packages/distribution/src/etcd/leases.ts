@@ -48,6 +48,13 @@ export class Leases {
     return this.#claims.size;
   }
 
+  /** Epochs of the leases whose holders count on them. */
+  get held(): ReadonlySet<number> {
+    const held = [...this.#claims]
+      .filter(([, { name, grant }]) => name !== LEADER && grant?.isValid);
+    return new Set(held.map(([epoch]) => epoch));
+  }
+
   /** Who leads: the oldest session of all members, while etcd answers this node. */
   get leader(): string | undefined {
     const { view, session } = this.#options;
@@ -96,7 +103,7 @@ export class Leases {
         if (claim.grant === undefined) this.#claim(claim);
         else if (name === LEADER) this.#isStanding = false;
       } else if (claim.grant === undefined && view.claimsOn(name)[0] === epoch
-        && seen.session === grant?.id) {
+        && seen.session === grant?.id && grant.isValid) {
         claim.grant = grant;
         held(epoch, grant);
       }

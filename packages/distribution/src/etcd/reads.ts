@@ -4,7 +4,7 @@
  */
 import { DistributionError } from '../errors.js';
 import type { Caller } from './gateway.js';
-import { groupRevision, refusal } from './group-revision.js';
+import { groupRevisionSince, refusal } from './group-revision.js';
 import type { GroupView } from './group-view.js';
 
 interface Read {
@@ -69,15 +69,13 @@ export class Reads {
     const asking = this.#reads.filter(({ revision }) => revision === undefined);
     if (asking.length === 0) return;
     this.#isBusy = true;
-    const seen = view.group.revision;
-    const answer = await groupRevision(gateway, prefix);
+    const answer = await groupRevisionSince(gateway, prefix, view)
+      .catch((cause: Error) => void failed(cause));
     this.#isBusy = false;
-    if (answer.kind === 'lost') return;
+    if (answer === undefined || answer.kind === 'lost') return;
     if (answer.kind === 'refused') {
       this.#reads = this.#reads.filter((read) => !asking.includes(read));
       for (const { reject } of asking) reject(refusal(prefix, answer.reason));
-    } else if (answer.body < seen) {
-      return failed(new RangeError(`its revision is ${answer.body}, and has been ${seen}`));
     } else {
       for (const read of asking) read.revision = answer.body;
       this.check();

@@ -39,9 +39,9 @@ export interface SessionOptions {
   readonly gateway: Caller;
   readonly clock: Clock;
   readonly leaseMs: number;
-  /** There is a new grant. */
+  /** A grant is new, or renewed. */
   readonly granted: () => void;
-  /** etcd refuses the first grant, in these words; it is asked for again. */
+  /** etcd refuses a grant, in these words; it is asked for again. */
   readonly refused: (reason: string) => void;
 }
 
@@ -73,7 +73,7 @@ export class Session {
     if (!this.#isBusy && (this.#grant === undefined || isDue)) void this.#renew();
   }
 
-  /** The grant is over, as etcd said. */
+  /** The grant is over, as etcd said, or is left to expire. */
   lose(grant: Grant): void {
     grant.extend(0);
     if (this.#grant === grant) this.#grant = undefined;
@@ -102,7 +102,7 @@ export class Session {
     const { gateway, clock, leaseMs, granted, refused } = this.#options;
     const seconds = Math.ceil(leaseMs * EXPIRY / 1_000);
     const answer = await gateway.call<{ ID: string }>('/v3/lease/grant', { TTL: String(seconds) });
-    if (answer.kind === 'refused' && this.#boot === undefined) refused(answer.reason);
+    if (answer.kind === 'refused') refused(answer.reason);
     if (answer.kind !== 'done') return false;
     const grant = new Grant(answer.body.ID, clock);
     grant.extend(untilMs);
@@ -118,7 +118,10 @@ export class Session {
     if (answer.kind !== 'done') return false;
     // Without a time to live it is gone.
     if (answer.body.result.TTL === undefined || this.#grant !== grant) this.lose(grant);
-    else grant.extend(untilMs);
+    else {
+      grant.extend(untilMs);
+      this.#options.granted();
+    }
     return true;
   }
 }

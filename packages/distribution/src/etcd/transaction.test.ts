@@ -61,6 +61,7 @@ it('carries out calls in order if the group is unchanged, and writes the group l
     '/g/members/"b"={"isMember":false,"boot":"6","done":9}',
     '/g/members/"a"={"isMember":true,"boot":"77","done":6}',
     `-/g/commands/${numbered(0)}../g/commands/${numbered(4)}`,
+    '-/g/turns/"a"',
     '/g/group={"ganglion":1,"commands":7,"claims":3}',
   ]);
   calls.done(5);

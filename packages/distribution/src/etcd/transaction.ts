@@ -3,11 +3,11 @@
  * knows it. So a transaction whose answer was lost can be sent again, or be made anew once another
  * has come first, and every call takes effect once.
  */
-import { NOT_MADE } from './calls.js';
+import { BATCH_MAX, NOT_MADE } from './calls.js';
 import type { Call } from './calls.js';
 import type { GroupView } from './group-view.js';
 import {
-  base64, claimKey, commandKey, FORM, GROUP, keyOf, memberKey,
+  base64, claimKey, commandKey, FORM, GROUP, keyOf, memberKey, turnKey,
 } from './group-keys.js';
 import type { ClaimText, GroupText, Member } from './group-keys.js';
 
@@ -33,6 +33,10 @@ const put = (prefix: string, name: string, value: object): Operation => ({
   request_put: { key: keyOf(prefix, name), value: base64(JSON.stringify(value)) },
 });
 
+const remove = (prefix: string, name: string): Operation => ({
+  request_delete_range: { key: keyOf(prefix, name) },
+});
+
 /** Nothing has changed the group since that revision, 0 if there was no group. */
 const isUnchanged = (prefix: string, revision: number): object => ({
   key: keyOf(prefix, GROUP), target: 'MOD', mod_revision: String(revision),
@@ -49,6 +53,21 @@ export function founding(prefix: string, founders: readonly string[]): Transacti
       put(prefix, GROUP, group),
     ],
   };
+}
+
+/** Ends the claims of a session but some, of which there is one at least, if it still has those. */
+export function withdrawals(
+  prefix: string,
+  view: GroupView,
+  session: string,
+  kept: ReadonlySet<number>,
+): readonly Transaction[] {
+  const [first = 0] = kept;
+  const compare = [{ key: keyOf(prefix, claimKey(first)), target: 'LEASE', lease: session }];
+  const all = view.claimsOf(session).filter((epoch) => !kept.has(epoch))
+    .map((epoch) => remove(prefix, claimKey(epoch)));
+  return Array.from({ length: Math.ceil(all.length / BATCH_MAX) },
+    (_, n) => ({ compare, success: all.slice(n * BATCH_MAX, (n + 1) * BATCH_MAX) }));
 }
 
 /** Carries out calls, and gives each the result that it has if this takes effect. */
@@ -74,7 +93,7 @@ export function transactionOf(
       const value = base64(JSON.stringify(claim));
       operations.push({ request_put: { key, value, lease: session } });
     } else if (request.kind === 'release') {
-      operations.push({ request_delete_range: { key: keyOf(prefix, claimKey(request.epoch)) } });
+      operations.push(remove(prefix, claimKey(request.epoch)));
     } else {
       const isMember = 'add' in request.change;
       const other = 'add' in request.change ? request.change.add : request.change.remove;
@@ -95,6 +114,6 @@ export function transactionOf(
   const group: GroupText = { ganglion: FORM, commands, claims };
   return {
     compare: [isUnchanged(prefix, view.group.revision)],
-    success: [...operations, put(prefix, GROUP, group)],
+    success: [...operations, remove(prefix, turnKey(id)), put(prefix, GROUP, group)],
   };
 }

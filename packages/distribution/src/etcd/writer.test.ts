@@ -9,7 +9,7 @@ import { GroupView } from './group-view.js';
 import { Grant } from './session.js';
 import { GroupWriter } from './writer.js';
 
-const done = { kind: 'done', body: {} } as const;
+const done = { kind: 'done', body: { succeeded: true } } as const;
 const lost = { kind: 'lost', reason: 'x' } as const;
 const groupAt = (revision: number): Answer<object> => (
   { kind: 'done', body: { kvs: [{ mod_revision: String(revision) }] } }
@@ -44,7 +44,7 @@ function member(answers: readonly Answer<object>[]) {
     },
   };
   const writer = new GroupWriter({
-    id: 'a', prefix: '/g', bytesMax: 99, gateway, view, session, calls,
+    id: 'a', prefix: '/g', bytesMax: 99, gateway, view, session, calls, clock: virtualTime().clock,
   });
   const settled: unknown[] = [];
   const propose = async (): Promise<void> => {
@@ -56,7 +56,7 @@ function member(answers: readonly Answer<object>[]) {
     writer.tick();
     await eventLoopTurn();
   };
-  return { asked, see, session, settled, propose, tick, calls };
+  return { asked, see, session, settled, propose, tick, calls, writer };
 }
 
 const txn = '/v3/kv/txn';
@@ -118,4 +118,22 @@ it('tries again with another session when its own is over', async () => {
   await propose();
   expect(session.lost).toBe(1);
   expect(settled).toEqual([]);
+});
+
+it.each(['transaction', 'session'])('a refused %s rejects what no attempt had', async (what) => {
+  const { settled, propose, tick, calls, writer } = member([lost, refused(7)]);
+  await propose();
+  await propose();
+  if (what === 'session') writer.refuse('no');
+  else await tick();
+  expect(settled).toMatchObject([{ code: 'DISTRIBUTION_ETCD_REFUSED' }]);
+  expect(calls.next(99)).toMatchObject([{ ticket: 1 }]);
+});
+
+it('CONSENSUS-1: who is told of its result finds none of that transaction still to send', () => {
+  const calls = new Calls();
+  const found: number[] = [];
+  for (const name of 'xyz') calls.add({ kind: 'claim', name }, () => found.push(calls.size));
+  calls.done(2);
+  expect(found).toEqual([1, 1]);
 });

@@ -3,13 +3,16 @@
  * group's key has another revision than the one that it was made for; until then nothing but the
  * same can follow.
  */
-import type { Calls } from './calls.js';
+import type { Clock } from '@ganglion/runtime/contract';
+import type { Call, Calls } from './calls.js';
 import { NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
 import type { Caller } from './gateway.js';
+import { keyOf, turnKey } from './group-keys.js';
 import { groupRevision, refusal } from './group-revision.js';
 import type { GroupView } from './group-view.js';
-import type { Session } from './session.js';
+import type { Grant, Session } from './session.js';
 import { transactionOf } from './transaction.js';
+import { Turns } from './turns.js';
 
 export interface GroupWriterOptions {
   readonly id: string;
@@ -19,20 +22,25 @@ export interface GroupWriterOptions {
   readonly view: GroupView;
   readonly session: Pick<Session, 'boot' | 'grant' | 'lose'>;
   readonly calls: Calls;
+  readonly clock: Clock;
 }
 
 /** See the file's header. */
 export class GroupWriter {
   readonly #options: GroupWriterOptions;
+  readonly #turns: Turns;
   #isBusy = false;
   /** Nothing is sent before the next tick. */
   #isResting = false;
   /** Revisions of the group for which a transaction was answered, and for which one was lost. */
   #answered = 0;
   #doubted = 0;
+  /** No call after this ticket is in an attempt that may take effect. */
+  #sent = 0;
 
   constructor(options: GroupWriterOptions) {
     this.#options = options;
+    this.#turns = new Turns(options.id, options.view, options.clock);
   }
 
   tick(): void {
@@ -48,19 +56,50 @@ export class GroupWriter {
     if (this.#isBusy || this.#isResting || revision === this.#answered) return;
     if (grant === undefined || boot === undefined || !view.member(id).isMember) return;
     const batch = calls.next(bytesMax);
-    if (batch.length > 0) void this.#send(batch, revision, boot);
+    if (batch.length === 0) return;
+    const step = this.#turns.next();
+    if (step === 'queue') void this.#queue(grant);
+    if (step === 'write') void this.#send(batch, grant, boot);
   }
 
-  async #send(batch: ReturnType<Calls['next']>, revision: number, boot: string): Promise<void> {
-    const { id, prefix, gateway, view, session, calls } = this.#options;
-    const { grant } = session;
-    if (grant === undefined) return;
-    const transaction = transactionOf(prefix, view, { id, boot, session: grant.id }, batch);
+  /** etcd gives no session, in these words. */
+  refuse(reason: string): void {
+    const { calls, bytesMax } = this.#options;
+    this.#refuse(calls.next(bytesMax), this.#sent, reason);
+  }
+
+  /** @param doubted the last ticket that may still take effect, which only a release is meant to */
+  #refuse(batch: readonly Call[], doubted: number, reason: string): void {
+    const { prefix, calls } = this.#options;
+    const told = batch.filter((call) => call.ticket > doubted || call.request.kind === 'release');
+    calls.refuse(told, refusal(prefix, reason));
+  }
+
+  async #queue(grant: Grant): Promise<void> {
+    type Put = { readonly header: { readonly revision: string } };
+    const { id, prefix, gateway } = this.#options;
+    const put = { key: keyOf(prefix, turnKey(id)), lease: grant.id };
     this.#isBusy = true;
-    const answer = await gateway.call('/v3/kv/txn', transaction);
+    const answer = await gateway.call<Put>('/v3/kv/put', put);
+    this.#isBusy = false;
+    // What is wrong, the transaction finds too.
+    this.#turns.queued(answer.kind === 'done' ? Number(answer.body.header.revision) : 0);
+    this.write();
+  }
+
+  async #send(batch: readonly Call[], grant: Grant, boot: string): Promise<void> {
+    const { id, prefix, gateway, view, session } = this.#options;
+    const { revision } = view.group;
+    const transaction = transactionOf(prefix, view, { id, boot, session: grant.id }, batch);
+    const sentBefore = this.#sent;
+    this.#sent = Math.max(sentBefore, batch.at(-1)?.ticket ?? 0);
+    this.#isBusy = true;
+    const answer = await gateway.call<{ readonly succeeded?: true }>('/v3/kv/txn', transaction);
     const isRefused = answer.kind === 'refused'
       && (answer.code !== RESOURCE_EXHAUSTED || await this.#isAt(revision));
     this.#isBusy = false;
+    this.#turns.written(answer.kind === 'done' && answer.body.succeeded !== true);
+    if (isRefused) this.#sent = sentBefore;
     if (answer.kind === 'done') {
       this.#answered = revision;
     } else if (answer.kind === 'lost') {
@@ -70,10 +109,8 @@ export class GroupWriter {
       session.lose(grant);
     } else {
       this.#isResting = true;
-      // An earlier attempt at the same may still take effect, which only a release is meant to.
-      const told = batch.filter(({ request }) =>
-        this.#doubted !== revision || request.kind === 'release');
-      if (isRefused) calls.refuse(told, refusal(prefix, answer.reason));
+      const doubted = this.#doubted === revision ? sentBefore : 0;
+      if (isRefused) this.#refuse(batch, doubted, answer.reason);
     }
     this.write();
   }

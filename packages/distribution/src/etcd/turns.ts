@@ -1,0 +1,60 @@
+/**
+ * Whose turn it is to write. Of two transactions for one revision the first wins, so a node that is
+ * nearer to etcd would win for ever. Turns are a courtesy: no call's effect depends on them.
+ *
+ * TURNS-1: who has lost to another, or finds others in line, gets in line. Only the first writes,
+ *   and its transaction takes it out.
+ * TURNS-2: one that is first for TURN_MS is passed over: it may be gone.
+ */
+import type { Clock } from '@ganglion/runtime/contract';
+import type { GroupView } from './group-view.js';
+
+/** Some round trips around the world. */
+export const TURN_MS = 1_000;
+
+/** See the file's header. A place in line is the revision at which it was taken. */
+export class Turns {
+  readonly #id: string;
+  readonly #view: GroupView;
+  readonly #clock: Clock;
+  /** Taken for the next transaction; 0 if that was tried in vain. */
+  #place: number | undefined;
+  #hasLost = false;
+  #awaited = { place: 0, untilMs: 0 };
+  #passed = 0;
+
+  constructor(id: string, view: GroupView, clock: Clock) {
+    this.#id = id;
+    this.#view = view;
+    this.#clock = clock;
+  }
+
+  /** What a node does that has something to write. */
+  next(): 'write' | 'queue' | 'wait' {
+    const isAnothers = this.#isAnothers();
+    if (this.#place === undefined) return isAnothers || this.#hasLost ? 'queue' : 'write';
+    return isAnothers || this.#view.revision < this.#place ? 'wait' : 'write';
+  }
+
+  queued(place: number): void {
+    this.#place = place;
+  }
+
+  /** A transaction is over. @param hasLost to another */
+  written(hasLost: boolean): void {
+    this.#place = undefined;
+    this.#hasLost = hasLost;
+  }
+
+  #isAnothers(): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    for (const [id, place] of this.#view.line()) {
+      if (place <= this.#passed) continue;
+      if (id === this.#id) return false;
+      if (place !== this.#awaited.place) this.#awaited = { place, untilMs: nowMs + TURN_MS };
+      if (nowMs < this.#awaited.untilMs) return true;
+      this.#passed = place;
+    }
+    return false;
+  }
+}

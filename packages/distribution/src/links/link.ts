@@ -50,6 +50,8 @@ export class Link {
   /** Attempts to connect since then. */
   #attempts = 0;
   #notBeforeMs = 0;
+  /** Frames so far. */
+  #pushed = 0;
   #isOver = false;
 
   constructor(to: string, options: ResolvedLinksOptions, home: LinkHome) {
@@ -66,6 +68,10 @@ export class Link {
   /** Boot of the node that its session is with, if there is one. */
   get boot(): number | undefined {
     return this.#outbox.session?.boot;
+  }
+
+  get isEmpty(): boolean {
+    return this.#outbox.count === 0;
   }
 
   get bufferedBytes(): number {
@@ -85,6 +91,7 @@ export class Link {
     }
     if (count === 0) this.#progressMs = clock.monotonicMs();
     this.#outbox.push(frame, attachment);
+    this.#pushed += 1;
   }
 
   /** Sends what there is room for. */
@@ -125,8 +132,9 @@ export class Link {
   /**
    * Ends it for good. Resolves when everything has come back: at once, unless the connection still
    * has to read what it was given as it is.
+   * @param earlier the end of the link before it, whose frames come back first
    */
-  async end(): Promise<void> {
+  async end(earlier?: Promise<void>): Promise<void> {
     this.#isOver = true;
     const isRead = !this.#outbox.isLending || this.#connection?.bufferedBytes === 0;
     this.#close();
@@ -135,6 +143,7 @@ export class Link {
         this.#closed = resolve;
       });
     }
+    if (earlier !== undefined) await earlier;
     this.#outbox.end();
   }
 
@@ -202,9 +211,10 @@ export class Link {
 
   #take(frame: Uint8Array): void {
     if (this.#phase !== 'greeting' && this.#phase !== 'open') return;
-    const { count } = this.#outbox;
+    // Who hears of an arrival may send at once.
+    const settled = this.#pushed - this.#outbox.count;
     const isTrue = this.#phase === 'greeting' ? this.#begin(frame) : this.#acknowledge(frame);
-    if (this.#outbox.count < count) {
+    if (this.#pushed - this.#outbox.count > settled) {
       this.#progressMs = this.#options.clock.monotonicMs();
       this.#attempts = 0;
     }

@@ -599,3 +599,30 @@ it('LINK-1: a frame that is refused closes the connection, and none is lost', as
   expect(told).toEqual(['one', 'bad', 'bad', 'two', 'three']);
   expect([b.refusals.malformed, greetings, a.bufferedBytes('b')]).toEqual([1, 2, 0]);
 });
+
+it('a link for which nothing waits makes room for another', async () => {
+  const { start, pass, told } = linkScene();
+  const a = await start('a', { nodesMax: 1 });
+  await Promise.all([start('b'), start('c')]);
+  for (const to of 'bcb') {
+    a.send(to, bytes('x'));
+    await pass(200);
+  }
+  expect(told).toEqual(['a to b: x', 'a to c: x', 'a to b: x']);
+});
+
+it('LINK-2: frames come back after those that a closing connection still reads', async () => {
+  const { network, start, pass } = linkScene();
+  const lengths: number[] = [];
+  const a = await start('a', {
+    transport: watched(memoryTransport({ network }), { frames: 0, bufferedBytes: 1 }),
+    returned: (_to, { length }) => void lengths.push(length),
+  });
+  await listenMutely(network, 'b', () => undefined);
+  a.send('b', new Uint8Array(20_000));
+  await pass(10);
+  a.forget('b');
+  a.send('b', new Uint8Array(1));
+  await a.stop();
+  expect(lengths).toEqual([20_000, 1]);
+});

@@ -64,7 +64,7 @@ class NodeLinks implements Links {
   readonly #links = new Map<string, Link>();
   readonly #arrivals: Arrivals;
   /** Ends that are not over. */
-  readonly #ends = new Set<Promise<void>>();
+  readonly #ends = new Map<Link, { readonly to: string; readonly end: Promise<void> }>();
   /** Links that have something to send when the callback of the event loop is over. */
   #due: Link[] = [];
   #timer: Timer | undefined;
@@ -80,7 +80,10 @@ class NodeLinks implements Links {
       met: ({ from, boot }) => {
         if ((this.#links.get(from)?.boot ?? boot) < boot) this.forget(from);
       },
-      confirmed: (from, receipt) => this.#links.get(from)?.confirm(receipt),
+      confirmed: (from, receipt) => {
+        this.#links.get(from)?.confirm(receipt);
+        for (const [link, { to }] of this.#ends) if (to === from) link.confirm(receipt);
+      },
     });
   }
 
@@ -116,8 +119,9 @@ class NodeLinks implements Links {
     const link = this.#links.get(to);
     if (link === undefined) return;
     this.#links.delete(to);
-    const end = link.end().finally(() => this.#ends.delete(end));
-    this.#ends.add(end);
+    const earlier = [...this.#ends.values()].findLast((each) => each.to === to);
+    const end = link.end(earlier?.end).finally(() => this.#ends.delete(link));
+    if (!link.isEmpty) this.#ends.set(link, { to, end });
   }
 
   refuse(from: string): void {
@@ -129,7 +133,7 @@ class NodeLinks implements Links {
     this.#timer?.cancel();
     this.#arrivals.stop();
     for (const to of this.#links.keys()) this.forget(to);
-    await Promise.all(this.#ends);
+    await Promise.all([...this.#ends.values()].map(({ end }) => end));
     await this.#listener?.close();
   }
 
@@ -140,10 +144,7 @@ class NodeLinks implements Links {
   #begin(to: string): Link {
     const { nodesMax } = this.#options;
     requireText('to', to, 128);
-    if (this.#links.size >= nodesMax) {
-      const message = `frames wait for ${nodesMax} nodes, the limit is reached`;
-      throw new DistributionError('DISTRIBUTION_LINK_FULL', message);
-    }
+    if (this.#links.size >= nodesMax) this.#makeRoom();
     const link = new Link(to, this.#options, {
       malformed: () => this.#count('malformed'),
       receipt: () => this.#arrivals.receiptFor(to),
@@ -152,6 +153,13 @@ class NodeLinks implements Links {
     this.#links.set(to, link);
     this.#timer ??= this.#options.timers.after(TICK_MS, () => this.#tick());
     return link;
+  }
+
+  /** @throws DistributionError DISTRIBUTION_LINK_FULL */
+  #makeRoom(): void {
+    for (const [to, link] of this.#links) if (link.isEmpty) return this.forget(to);
+    const message = `frames wait for ${this.#options.nodesMax} nodes, the limit is reached`;
+    throw new DistributionError('DISTRIBUTION_LINK_FULL', message);
   }
 
   #write(): void {

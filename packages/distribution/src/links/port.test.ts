@@ -286,3 +286,12 @@ describe('CLUSTER-C7: raft() over ports', () => {
     expect((await pass(Promise.all(indices), 5)).toSorted()).toEqual([1, 2, 3]);
   });
 });
+
+it('a port that is closed while it connects says no hello', async () => {
+  const { open, pass } = scene();
+  const [a, b] = [await open('a'), await open('b')];
+  const accepted = await serve(b, 's');
+  const connecting = a.service('s').connect('b', NOBODY);
+  await expect(pass(Promise.all([connecting, a.close()]))).rejects.toThrow('this port is closed');
+  expect(accepted).toEqual([]);
+});

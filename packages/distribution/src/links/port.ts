@@ -188,6 +188,7 @@ class NodePort implements Port {
     connection: Connection,
   ): Promise<void> {
     const { handshakeMs } = this.#options;
+    if (this.#isClosed) throw refused(address, 'this port is closed');
     const hello = this.#hello(service);
     const reply = await caller.greet(connection, encodeHello(hello), handshakeMs);
     if (this.#isClosed) throw refused(address, 'this port is closed');

@@ -79,7 +79,25 @@ inline void prefetchBefore(Vector&, const float* line) { __builtin_prefetch(line
 
 #include "transpose8.inc"
 
-constexpr auto transposeVectors = transposeBlock;
+// As transposeBlock. Halves are loaded where they belong, which spares the shuffles across them.
+inline void transposeVectors(const float* from, int64_t stride, float* to, int64_t toStride) {
+  const float* lower = from + 4 * stride;
+  // Else gcc keeps a pointer for each row.
+  asm("" : "+r"(from), "+r"(lower));
+  for (int k = 0; k < 8; k += 4) {
+    Vector rows[4];
+    for (int i = 0; i < 4; i++) {
+      rows[i] = _mm256_loadu2_m128(lower + i * stride + k, from + i * stride + k);
+    }
+    const Vector pair[] = {
+        _mm256_unpacklo_ps(rows[0], rows[1]), _mm256_unpacklo_ps(rows[2], rows[3]),
+        _mm256_unpackhi_ps(rows[0], rows[1]), _mm256_unpackhi_ps(rows[2], rows[3])};
+    for (int i = 0; i < 4; i += 2) {
+      store(to + (k + i) * toStride, _mm256_shuffle_ps(pair[i], pair[i + 1], 0x44));
+      store(to + (k + i + 1) * toStride, _mm256_shuffle_ps(pair[i], pair[i + 1], 0xee));
+    }
+  }
+}
 
 #include "scaling.inc"
 

@@ -199,6 +199,13 @@ void thin() {
     checkProduct({2, 19, k, false, true, true, true});
     checkProduct({19, 2, k, false, false, true, true});
   }
+  // One row has two vectors under way, half of k apart.
+  for (int64_t k : {127, 128, 129, 136, 143, 2047, 2048}) {
+    checkProduct({1, 32, k, false, true, false, false});
+    residualAndEnd({1, 43, k, false, true, true, true});
+    checkProduct({43, 1, k, false, false, true, true});
+  }
+  stopped({1, 1 << 12, 512, false, true, false, false});
   // The sums of a narrow product are made 2,048 at a time.
   for (bool transposeA : {false, true}) {
     checkProduct({2048 + 1, 1, 9, transposeA, false, true, true});

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { seeds } from './cluster/discovery.js';
+import { etcd, joinCluster, links, nodeLoadProbe, openPort, raft } from './index.js';
 import { resolveSingleOptions } from './single/options.js';
 
 const refusal = (text: string): unknown => expect.objectContaining({
@@ -13,4 +14,11 @@ it.each([undefined, null, 'a'])('%o in the place of options is refused', (given)
 
 it.each([['tcp://127.0.0.1:7000'], [[7_000]], [undefined]])('%o is no list of seeds', (given) => {
   expect(() => seeds(given as never)).toThrow(refusal('seeds must be a list of addresses'));
+});
+
+it.each([
+  ['endpoints', etcd], ['probe', joinCluster], ['returned', links], ['clock', nodeLoadProbe],
+  ['timers', openPort], ['storage', raft],
+])('a missing %s is named before anything starts', async (name, make) => {
+  await expect(make({} as never)).rejects.toEqual(refusal(name));
 });

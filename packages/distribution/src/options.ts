@@ -24,6 +24,12 @@ export function refuseUnknownKeys(owner: string, given: object, known: readonly 
   }
 }
 
+/** @throws DistributionError DISTRIBUTION_OPTION_INVALID naming all of them that are missing. */
+export function requireGiven<O>(owner: string, given: O, names: readonly (keyof O)[]): void {
+  const missing = names.filter((name) => given[name] === undefined || given[name] === null);
+  if (missing.length > 0) throw invalid(`${owner} needs ${missing.join(', ')} among its options`);
+}
+
 /** Options over their defaults. One that is undefined was not given. */
 export function withDefaults<D extends object, O extends object>(defaults: D, given: O): D & O {
   const entries = Object.entries(given).filter(([, setting]) => setting !== undefined);

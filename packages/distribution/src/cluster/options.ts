@@ -8,7 +8,9 @@ import type { RaftWitness } from '../raft/contract.js';
 import { VOTERS_MAX } from '../raft/members.js';
 import { raftDefaults } from '../raft/raft-options.js';
 import type { RaftOptions } from '../raft/raft-options.js';
-import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
+import {
+  refuseUnknownKeys, requireGiven, requireInteger, requireText, withDefaults,
+} from '../options.js';
 import type { Discovery } from './discovery.js';
 import { seeds } from './discovery.js';
 import { SEEKERS_MAX } from './seekers.js';
@@ -161,6 +163,7 @@ const DURATIONS = ['loadMs', 'joinMs', 'quorumMs', 'unmetMs'] as const;
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveClusterOptions(options: ClusterOptions): ResolvedClusterOptions {
   refuseUnknownKeys('cluster', options, [...PARTS, ...Object.keys(clusterDefaults)]);
+  requireGiven('cluster', options, ['transport', 'storage', 'clock', 'timers', 'random', 'probe']);
   const resolved = withDefaults(clusterDefaults, options);
   refuseUnknownKeys('compaction', resolved.compaction,
     ['snapshotBytes', 'snapshotEntries', 'trailingEntries']);

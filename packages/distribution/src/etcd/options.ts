@@ -2,7 +2,7 @@ import { withoutLogin } from '@ganglion/runtime';
 import type { Clock, Timers } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import {
-  refuseUnknownKeys, requireFounders, requireInteger, requireText, withDefaults,
+  refuseUnknownKeys, requireFounders, requireGiven, requireInteger, requireText, withDefaults,
 } from '../options.js';
 
 /** PEM texts, as Node's TLS takes them. */
@@ -115,6 +115,7 @@ function requireEndpoint(endpoint: string): void {
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveEtcdOptions(options: EtcdOptions): ResolvedEtcdOptions {
   refuseUnknownKeys('etcd', options, [...PARTS, ...Object.keys(etcdDefaults)]);
+  requireGiven('etcd', options, ['endpoints', 'clock', 'timers']);
   const resolved = withDefaults(etcdDefaults, options);
   const { endpoints, leaseMs, retryMs, commandBytesMax } = resolved;
   requireText('id', resolved.id, 128);

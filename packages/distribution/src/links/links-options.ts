@@ -1,5 +1,7 @@
 import type { Clock, Random, Timers, Transport } from '@ganglion/runtime/contract';
-import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
+import {
+  refuseUnknownKeys, requireGiven, requireInteger, requireText, withDefaults,
+} from '../options.js';
 import { BATCH_BYTES_MAX } from './link-frames.js';
 import type { ReturnCause } from './outbox.js';
 
@@ -118,6 +120,7 @@ const PARTS = [
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveLinksOptions(options: LinksOptions): ResolvedLinksOptions {
   refuseUnknownKeys('links', options, [...PARTS, ...Object.keys(linksDefaults)]);
+  requireGiven('links', options, PARTS);
   const resolved = withDefaults(linksDefaults, options);
   const { frameBytesMax } = resolved.transport;
   requireText('id', resolved.id, 128);

@@ -1,5 +1,7 @@
 import type { Random, Timers, Transport } from '@ganglion/runtime/contract';
-import { refuseUnknownKeys, requireInteger, requireText, withDefaults } from '../options.js';
+import {
+  refuseUnknownKeys, requireGiven, requireInteger, requireText, withDefaults,
+} from '../options.js';
 
 /** How `openPort()` is made. */
 export interface PortOptions {
@@ -57,6 +59,7 @@ const KEYS = [
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolvePortOptions(options: PortOptions): ResolvedPortOptions {
   refuseUnknownKeys('port', options, KEYS);
+  requireGiven('port', options, ['transport', 'address', 'timers', 'random']);
   const resolved = withDefaults(portDefaults, options);
   requireText('cluster', resolved.cluster, 128);
   requireText('id', resolved.id, 128);

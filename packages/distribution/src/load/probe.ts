@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import type { Clock } from '@ganglion/runtime/contract';
 
 import type { LoadProbe, NodeLoad } from '../contract.js';
-import { refuseUnknownKeys } from '../options.js';
+import { refuseUnknownKeys, requireGiven } from '../options.js';
 import { nodeOperatingSystem, osCounters, procCounters } from './counters.js';
 import type { Counters, ReadCounters } from './counters.js';
 
@@ -89,6 +89,7 @@ class CounterProbe implements LoadProbe {
  */
 export async function nodeLoadProbe(options: LoadProbeOptions): Promise<LoadProbe> {
   refuseUnknownKeys('load probe', options, KEYS);
+  requireGiven('load probe', options, ['clock']);
   const resolved: Required<LoadProbeOptions> = {
     readCounters: machineCounters(),
     readGpuUsage: async () => [],

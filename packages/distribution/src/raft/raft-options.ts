@@ -1,7 +1,7 @@
 import type { Clock, Random, Storage, Timers, Transport } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import {
-  refuseUnknownKeys, requireFounders, requireInteger, requireText, withDefaults,
+  refuseUnknownKeys, requireFounders, requireGiven, requireInteger, requireText, withDefaults,
 } from '../options.js';
 import type { RaftWitness } from './contract.js';
 import { raftNodeDefaults } from './options.js';
@@ -164,6 +164,7 @@ function requireFrames({ transport, retainedMax, retainedBytesMax }: ResolvedRaf
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   refuseUnknownKeys('raft', options, [...PARTS, ...Object.keys(raftDefaults)]);
+  requireGiven('raft', options, PARTS);
   const resolved = withDefaults(raftDefaults, options);
   const { tickMs, commandBytesMax } = resolved;
   requireText('id', resolved.id, 128);

@@ -356,6 +356,24 @@ describe.skipIf(isAbsent)('etcd() between two nodes', () => {
     expect(clock.monotonicMs()).toBeGreaterThan(certainMs);
   });
 
+  it('a holder that stops leaves no claim that was under way', async () => {
+    const group = { prefix: newPrefix(), founders, leaseMs: 600_000 };
+    const [a, b] = [await node('a', group), await node('b', group)];
+    await a.lease('trainer');
+    await a.read();
+    await Promise.allSettled([a.lease('other'), a.stop()]);
+    expect((await b.lease('other')).isHeld()).toBe(true);
+  });
+
+  it('a holder that was removed can still release', async () => {
+    const group = { prefix: newPrefix(), founders, leaseMs: 600_000 };
+    const [a, b] = [await node('a', group), await node('b', group)];
+    const held = await a.lease('trainer');
+    await a.changeMembers({ remove: 'a' });
+    await held.release();
+    expect((await b.lease('trainer')).isHeld()).toBe(true);
+  });
+
   it('a lease is not given while the session is in doubt', async () => {
     const group = { prefix: newPrefix(), founders };
     let isMute = true;

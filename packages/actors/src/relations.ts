@@ -135,6 +135,13 @@ export class Relations {
     return this.#links(own, other).length > 0;
   }
 
+  /** Owner of `own` only: the exit of a linked actor whose news wait; 0 if none do. */
+  unreadExit(own: IdWords, other: IdWords): number {
+    const [node] = this.#links(own, other);
+    const waits = node !== undefined && queuerOf(this.records.stateOf(node >> 1)) !== 0;
+    return waits ? this.#nextExit(node, true).exit : NO_EVENT;
+  }
+
   /** Owner of `own` only: ends the link; false if there is none. */
   unlink(own: IdWords, other: IdWords): boolean {
     let was = false;

@@ -90,11 +90,10 @@ export class Bonds {
     if (passing !== undefined) this.look(passing);
   }
 
-  /** A node is gone before it could tell of a link (TETHER-1). */
-  lost(peer: Peer, own: IdWords, { low: fromLow, high: fromHigh }: IdWords): void {
-    const detail = exitEvent('nodeLost', true, 1);
-    if (this.#parts.thread.isAlive(own.low, own.high))
-      this.#link(peer, own, { fromLow, fromHigh, number: -1, detail });
+  /** A node is gone before it could tell of a link (TETHER-1). False without room. */
+  lost(peer: Peer, own: IdWords, end: Omit<ToldLink, 'number'>): boolean {
+    const isAlive = this.#parts.thread.isAlive(own.low, own.high);
+    return !isAlive || this.#link(peer, own, { ...end, number: -1 });
   }
 
   /** The end of its actor has broken all links of a stand-in. */

@@ -228,7 +228,7 @@ export class Exchange {
 
   /** @throws what the seat throws if nobody can decide it */
   leave(): Promise<void> {
-    const hasMail = (): boolean => this.#ready.waits || this.#tethers.areOpen ||
+    const hasMail = (): boolean => this.#ready.waits ||
       this.#outgoing.hasMail || this.#standIns.awaitWithMail || this.#handOns.areOpen;
     const isStopping = (): boolean => this.clusterActors.isStopping;
     return this.clusterActors.leave(() =>

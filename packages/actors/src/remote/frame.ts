@@ -75,7 +75,7 @@ export const FrameKind = Object.freeze({
   resolved: 28,
   /** Acknowledges an `unlink`, or a `link` with an exit, of the same two actors (BOND-4). */
   unlinked: 29,
-  /** What `spawn` has started as `number` is linked to `fromLow`, `fromHigh`; with 0 no more. */
+  /** As `link`, to what `spawn` has started as `number`. Without an actor: to nobody any more. */
   tether: 30,
   /** This word and a payload: another `tell` with the head of the one before, which has no rest. */
   repeat: 31,

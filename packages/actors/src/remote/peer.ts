@@ -55,8 +55,8 @@ export class Peer implements PackTarget {
   readonly standIns = new Map<number, Set<StandIn>>();
   /** The last ENDED_MAX stand-ins that ended, by `idKey` of their actors; all that end with it. */
   readonly ended = new Map<number, StandIn>();
-  /** By the number of its request, the actor there that is linked to it (tethers.ts). */
-  readonly tethers = new Map<number, IdWords>();
+  /** By the number of its request, who is linked to that there, and its exit (tethers.ts). */
+  readonly tethers = new Map<number, Pick<Frame, 'fromLow' | 'fromHigh' | 'detail'>>();
   readonly unlinks = new Unlinks();
   /** Watches actors of this node on its behalf (watches.ts); made at the first. */
   deputy: IdWords | undefined;

@@ -16,8 +16,9 @@ export const Kin = actor(import.meta.url, 'Kin', {
     if (name === 'stillborn') throw new Error('as told');
     return name;
   },
-  messages: { link: { other: ref() }, unlink: { other: ref() } },
+  messages: { link: { other: ref() }, unlink: { other: ref() }, stop: { other: ref() } },
   receive: {
+    stop: (self) => self.stop(),
     link: (self, { other }) => self.link(other),
     unlink: (self, { other }) => void self.unlink(other),
   },
@@ -47,6 +48,7 @@ const LOST = ['child hears nodeLost'];
 
 test.each([true, false].flatMap((isAnswered) => [
   [isAnswered, [], []],
+  [isAnswered, ['link', 'stop'], ['child hears normal']],
   [isAnswered, ['link'], LOST],
   [isAnswered, ['link', 'unlink'], []],
   [isAnswered, ['link', 'unlink', 'link'], LOST],

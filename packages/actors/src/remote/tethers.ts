@@ -1,12 +1,13 @@
 /**
  * Links to actors whose start on another node is not answered yet. Such a link cannot be told
- * (bonds.ts): its other end has no id here. So the request is tethered, by its number, to the first
+ * (bonds.ts): its other end has no id here. So the request is tethered, by its number, to one
  * actor that is linked to it, until the links themselves have been told.
  *
- * TETHER-1: when a node is gone, an actor that it had tethered hears of that as over a link. One
- *   that was not linked runs on.
+ * TETHER-1: when a node is gone, an actor that it had tethered hears of that as over a link, or of
+ *   the exit that came before. Without room for the news it is killed, unless that was normal.
  */
 import { indexOfId } from '../actor-id.js';
+import { exitEvent, readExit } from '../exit-event.js';
 import { Signal } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
@@ -29,22 +30,23 @@ interface Started {
   readonly number: number;
 }
 
+const NO_EXIT = 0;
+const NODE_LOST = exitEvent('nodeLost', true, 1);
+
+const isNormal = (exit: number): boolean => readExit(exit).reason === 'normal';
+
 /** See the file's header. */
 export class Tethers {
   readonly #parts: TethersParts;
   /** Numbers of this node's spawns that are not answered. */
   readonly #asked = new Map<StandIn, number>();
-  readonly #tethered = new Set<StandIn>();
+  /** Those of them that are tethered, and to whom. */
+  readonly #tethered = new Map<StandIn, IdWords>();
   /** By the index of a block, the last in it: so an end need not be heard of. */
   readonly #started = new Map<number, Started>();
 
   constructor(parts: TethersParts) {
     this.#parts = parts;
-  }
-
-  /** True while a node that may answer has yet to be told of links. */
-  get areOpen(): boolean {
-    return [...this.#tethered].some(({ peer }) => peer.state === 'alive');
   }
 
   /** The request to start a stand-in's actor was sent. */
@@ -58,12 +60,15 @@ export class Tethers {
     const { thread, border } = this.#parts;
     const number = this.#asked.get(standIn);
     if (number === undefined) return;
-    if (this.#tethered.has(standIn) && (signals & Signal.related) === 0) return; // BOND-5
-    const linked = thread.relations.linkedTo(standIn).at(0);
+    const exitOf = (id: IdWords): number => thread.relations.unreadExit(standIn, id);
+    const last = this.#tethered.get(standIn);
+    if (last && (signals & Signal.related) === 0 && exitOf(last) === NO_EXIT) return; // BOND-5
+    const all = thread.relations.linkedTo(standIn);
+    const linked = all.find((id) => !isNormal(exitOf(id))) ?? all.at(0);
     if (linked === undefined) return this.#untie(standIn, number);
-    const { low, high } = border.idHere(linked);
-    this.#tethered.add(standIn);
-    standIn.peer.send(FrameKind.tether, { number, fromLow: low, fromHigh: high });
+    const { low: fromLow, high: fromHigh } = border.idHere(linked);
+    this.#tethered.set(standIn, linked);
+    standIn.peer.send(FrameKind.tether, { number, fromLow, fromHigh, detail: exitOf(linked) });
   }
 
   /** A stand-in's links have been told, or it has ended. */
@@ -78,19 +83,22 @@ export class Tethers {
     this.#started.set(indexOfId(own.low), { own, peer, number });
   }
 
-  receive({ tethers, number: node }: Peer, { number, fromLow: low, fromHigh: high }: Frame): void {
+  receive({ tethers, number: node }: Peer, { number, fromLow, fromHigh, detail }: Frame): void {
     tethers.delete(number);
     const hasRoom = tethers.size < this.#parts.thread.memory.sizes.maxActors;
-    if (high >>> 16 === node && hasRoom) tethers.set(number, { low, high });
+    if (fromHigh >>> 16 === node && hasRoom)
+      tethers.set(number, { fromLow, fromHigh, detail: detail || NODE_LOST });
   }
 
   /** A node is gone; its stand-ins have yet to end. */
   forget(gone: Peer): void {
+    const { thread, bonds } = this.#parts;
     for (const [index, { own, peer, number }] of this.#started) {
       if (peer !== gone) continue;
       this.#started.delete(index);
-      const other = peer.tethers.get(number);
-      if (other !== undefined) this.#parts.bonds.lost(peer, own, other);
+      const end = peer.tethers.get(number);
+      if (end === undefined || bonds.lost(peer, own, end) || isNormal(end.detail)) continue;
+      thread.mail.notices.signal(own.low, own.high, Signal.killed);
     }
     gone.tethers.clear();
   }

@@ -22,7 +22,8 @@ import type { EtcdOptions, ResolvedEtcdOptions } from './options.js';
 import { Reads } from './reads.js';
 import { requireEtcd } from './server.js';
 import { Session } from './session.js';
-import { founding, withdrawals } from './transaction.js';
+import { founding } from './transaction.js';
+import { withdraw, withdrawBut } from './withdrawal.js';
 import { GroupWriter } from './writer.js';
 
 /** Bytes of the commands of one transaction, of which etcd takes 1.5 MiB by default. */
@@ -48,7 +49,7 @@ class EtcdConsensus implements Consensus {
   /** Whether the group has seen this process. */
   #hasBegun = false;
   #stopped: DistributionError | undefined;
-  #ending: Promise<void> | undefined;
+  #ending: Promise<void> = Promise.resolve();
 
   constructor(options: ResolvedEtcdOptions) {
     const { id, prefix, clock, leaseMs, pendingMax } = options;
@@ -68,6 +69,8 @@ class EtcdConsensus implements Consensus {
       view,
       session,
       submit: (request, settle) => this.#submit(request, settle),
+      withdraw: (grant, epoch) =>
+        this.#finish(withdraw({ gateway, prefix, session: grant.id }, epoch)),
     });
     const failed = (cause: unknown): void => this.#end(new DistributionError(
       'DISTRIBUTION_STOPPED', `the group below ${prefix} is gone; ${UNKNOWN}`, { cause }));
@@ -206,7 +209,7 @@ class EtcdConsensus implements Consensus {
       return;
     }
     if (!isMember) {
-      void this.#retire();
+      this.#finish(this.#retire());
       this.#onRemoved();
     }
     if (this.#removals.length > 0 && this.members().length > 1) this.#resumeRemovals();
@@ -220,7 +223,8 @@ class EtcdConsensus implements Consensus {
     this.#stopped = error;
     this.#timer?.cancel();
     this.#feed.close();
-    this.#ending = this.#retire().then(() => this.#gateway.close());
+    this.#finish(this.#retire());
+    this.#ending = this.#ending.then(() => this.#gateway.close());
     this.#calls.end(error);
     this.#leases.end(error);
     this.#reads.end(error);
@@ -235,10 +239,16 @@ class EtcdConsensus implements Consensus {
   async #retire(): Promise<void> {
     const { grant } = this.#session;
     const { held } = this.#leases;
-    if (grant === undefined || held.size === 0) return this.#session.end();
+    if (grant === undefined || held.length === 0) return this.#session.end();
     this.#session.lose(grant);
-    await Promise.all(withdrawals(this.#options.prefix, this.#view, grant.id, held)
-      .map((transaction) => this.#gateway.call('/v3/kv/txn', transaction)));
+    await this.#writer.over;
+    const { prefix } = this.#options;
+    await withdrawBut({ gateway: this.#gateway, prefix, session: grant.id }, held);
+  }
+
+  /** The gateway stays open for it. */
+  #finish(work: Promise<void>): void {
+    this.#ending = this.#ending.then(() => work);
   }
 
   #resumeRemovals(): void {

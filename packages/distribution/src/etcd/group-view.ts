@@ -79,11 +79,6 @@ export class GroupView {
     return this.#names.get(name) ?? [];
   }
 
-  /** Epochs of the claims that end with a session. */
-  claimsOf(session: string): readonly number[] {
-    return [...this.#claims.keys()].filter((epoch) => this.claim(epoch)?.session === session);
-  }
-
   /** Who is in line to write, and since which revision; the first first. */
   line(): readonly (readonly [id: string, place: number])[] {
     return [...this.#turns].toSorted(([, a], [, b]) => a - b);

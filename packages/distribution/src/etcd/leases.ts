@@ -25,6 +25,8 @@ export interface LeasesOptions {
     request: Request,
     settle: (result: number | DistributionError) => void,
   ) => void;
+  /** Releases a claim of an earlier grant, also where this node may submit nothing any more. */
+  readonly withdraw: (grant: Grant, epoch: number) => void;
 }
 
 /** The lease of the group's leader, apart from those that callers name. */
@@ -49,10 +51,10 @@ export class Leases {
   }
 
   /** Epochs of the leases whose holders count on them. */
-  get held(): ReadonlySet<number> {
-    const held = [...this.#claims]
-      .filter(([, { name, grant }]) => name !== LEADER && grant?.isValid);
-    return new Set(held.map(([epoch]) => epoch));
+  get held(): readonly number[] {
+    return [...this.#claims]
+      .filter(([, { name, grant }]) => name !== LEADER && grant?.isValid)
+      .map(([epoch]) => epoch);
   }
 
   /** Who leads: the oldest session of all members, while etcd answers this node. */
@@ -84,7 +86,7 @@ export class Leases {
         epoch,
         isHeld: () => this.#claims.has(epoch) && grant.isValid,
         validForMs: () => (this.#claims.has(epoch) ? grant.validForMs : 0),
-        release: async () => this.#release(epoch),
+        release: async () => this.#release(epoch, grant),
       });
       this.#claim({ name: nameOf(name), held, refused, grant: undefined });
     });
@@ -148,8 +150,9 @@ export class Leases {
     });
   }
 
-  async #release(epoch: number): Promise<void> {
+  async #release(epoch: number, grant: Grant): Promise<void> {
     if (!this.#claims.delete(epoch)) return;
+    if (grant !== this.#options.session.grant) this.#options.withdraw(grant, epoch);
     await new Promise<void>((resolve, reject) => {
       this.#released.set(epoch, resolve);
       this.#options.submit({ kind: 'release', epoch }, (result) => {

@@ -3,7 +3,7 @@
  * knows it. So a transaction whose answer was lost can be sent again, or be made anew once another
  * has come first, and every call takes effect once.
  */
-import { BATCH_MAX, NOT_MADE } from './calls.js';
+import { NOT_MADE } from './calls.js';
 import type { Call } from './calls.js';
 import type { GroupView } from './group-view.js';
 import {
@@ -53,21 +53,6 @@ export function founding(prefix: string, founders: readonly string[]): Transacti
       put(prefix, GROUP, group),
     ],
   };
-}
-
-/** Ends the claims of a session but some, of which there is one at least, if it still has those. */
-export function withdrawals(
-  prefix: string,
-  view: GroupView,
-  session: string,
-  kept: ReadonlySet<number>,
-): readonly Transaction[] {
-  const [first = 0] = kept;
-  const compare = [{ key: keyOf(prefix, claimKey(first)), target: 'LEASE', lease: session }];
-  const all = view.claimsOf(session).filter((epoch) => !kept.has(epoch))
-    .map((epoch) => remove(prefix, claimKey(epoch)));
-  return Array.from({ length: Math.ceil(all.length / BATCH_MAX) },
-    (_, n) => ({ compare, success: all.slice(n * BATCH_MAX, (n + 1) * BATCH_MAX) }));
 }
 
 /** Carries out calls, and gives each the result that it has if this takes effect. */

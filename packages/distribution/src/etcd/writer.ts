@@ -30,6 +30,7 @@ export class GroupWriter {
   readonly #options: GroupWriterOptions;
   readonly #turns: Turns;
   #isBusy = false;
+  #request: Promise<void> = Promise.resolve();
   /** Nothing is sent before the next tick. */
   #isResting = false;
   /** Revisions of the group for which a transaction was answered, and for which one was lost. */
@@ -41,6 +42,11 @@ export class GroupWriter {
   constructor(options: GroupWriterOptions) {
     this.#options = options;
     this.#turns = new Turns(options.id, options.view, options.clock);
+  }
+
+  /** Resolves when the last request is answered or lost. */
+  get over(): Promise<void> {
+    return this.#request;
   }
 
   tick(): void {
@@ -58,8 +64,8 @@ export class GroupWriter {
     const batch = calls.next(bytesMax);
     if (batch.length === 0) return;
     const step = this.#turns.next();
-    if (step === 'queue') void this.#queue(grant);
-    if (step === 'write') void this.#send(batch, grant, boot);
+    if (step === 'queue') this.#request = this.#queue(grant);
+    if (step === 'write') this.#request = this.#send(batch, grant, boot);
   }
 
   /** etcd gives no session, in these words. */

@@ -28,7 +28,7 @@ import { resolveLinksOptions } from './links-options.js';
  * LINK-2: every frame that was taken either arrives, or comes back through `returned`, once and in
  *   order. One that comes back as `unknown` may have arrived as well.
  * LINK-3: a frame does not come back after an answer to it has come: each batch says what its
- *   sender had received.
+ *   sender had received. That ends when a node that was given up is sent to again.
  */
 export interface Links {
   /**

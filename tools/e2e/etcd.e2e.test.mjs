@@ -315,7 +315,7 @@ describe.skipIf(isAbsent)('etcd()', () => {
     expect(await second.propose(bytes('x'))).toBe(1);
     await expect(first.propose(bytes('y'))).rejects.toMatchObject({
       code: 'DISTRIBUTION_STOPPED',
-      message: 'another process has started as a; whether what waited takes effect is unknown',
+      message: expect.stringMatching(/^another process has started as a(;.* unknown)?$/),
     });
     expect(lease.isHeld()).toBe(false);
   });

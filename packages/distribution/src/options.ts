@@ -57,6 +57,8 @@ export function requireText(name: string, value: string, lengthMax: number): voi
  */
 export function requireLeaseName(name: string): void {
   requireText('name', name, 1_024);
+  // In UTF-8 two such names would be one.
+  if (/\p{Surrogate}/u.test(name)) throw invalid('name has half of a surrogate pair');
 }
 
 /**

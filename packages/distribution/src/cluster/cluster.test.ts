@@ -448,3 +448,10 @@ it('a load that the others would refuse is not reported, and costs no connection
   expect(a?.port.faults.malformed).toBe(0);
   expect(a?.nodes()[1]).toMatchObject({ state: 'alive', load: undefined });
 });
+
+it('QUORUM-BOUND-1: the call of a voter whom the leader does not hear is rejected', async () => {
+  const { machines, nodes: [, b] } = await started(['a', 'b', 'c']);
+  machines.network.cut('b', 'a');
+  await expect(machines.pass(b.consensus.propose(Uint8Array.of(1)), 20_000)).rejects
+    .toMatchObject({ code: 'DISTRIBUTION_NO_QUORUM' });
+});

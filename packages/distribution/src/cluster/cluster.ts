@@ -34,7 +34,8 @@ export interface Cluster {
   readonly start: number;
   /**
    * The cluster's log and leases, for the layers above. Several share it by `topic`. Calls reject
-   * with DISTRIBUTION_NO_QUORUM when there is no leader for `quorumMs`.
+   * with DISTRIBUTION_NO_QUORUM when there is no leader for `quorumMs`. It stops with the node;
+   * its own `stop` ends calls, and no leases.
    */
   readonly consensus: Consensus;
   /** Transports between the nodes for services of the layers above. */

@@ -3,6 +3,7 @@ import type {
   Committed, Consensus, ConsensusStatus, Lease, MemberChange,
 } from '../contract.js';
 import { DistributionError } from '../errors.js';
+import { inDoubt } from '../in-doubt.js';
 
 /** See the file's header. */
 export class ConsensusFacade implements Consensus {
@@ -11,6 +12,8 @@ export class ConsensusFacade implements Consensus {
   /** Rejects each call that waits. */
   readonly #waiting = new Set<(error: DistributionError) => void>();
   #stopped: DistributionError | undefined;
+  /** What was committed at the stop. */
+  #lastIndex = Infinity;
   /** Resumes each reader that waits for a command. */
   readonly #readers = new Set<() => void>();
 
@@ -38,7 +41,7 @@ export class ConsensusFacade implements Consensus {
       const next = commands.next();
       if (at > committed) {
         await this.#settledOrStopped(next);
-        committed = this.#inner.status().committedIndex;
+        committed = Math.min(this.#lastIndex, this.#inner.status().committedIndex);
         if (this.#stopped !== undefined && at > committed) return;
       }
       const { done, value } = await next;
@@ -66,7 +69,8 @@ export class ConsensusFacade implements Consensus {
 
   async stop(): Promise<void> {
     this.#stopped ??= new DistributionError('DISTRIBUTION_STOPPED', 'the consensus was stopped');
-    this.endCalls(this.#stopped);
+    this.#lastIndex = Math.min(this.#lastIndex, this.#inner.status().committedIndex);
+    this.endCalls(inDoubt(this.#stopped));
     for (const resume of this.#readers) resume();
   }
 
@@ -74,6 +78,13 @@ export class ConsensusFacade implements Consensus {
   endCalls(error: DistributionError): void {
     for (const reject of this.#waiting) reject(error);
     this.#waiting.clear();
+  }
+
+  /** Gives back a lease that a stop has overtaken on its way to the caller, and throws then. */
+  protected requireWanted(lease: Lease): void {
+    if (this.#stopped === undefined) return;
+    releaseLate(lease);
+    throw this.#stopped;
   }
 
   /** The same lease, whose `release` is a call like the others. */

@@ -1,8 +1,8 @@
 /**
  * A consensus whose calls fail when there is no leader, instead of waiting for one.
  *
- * QUORUM-BOUND-1: an observer knows of the leader through others. While calls wait it tries by a
- *   read whether it reaches that itself.
+ * QUORUM-BOUND-1: an observer knows of the leader through others, and a follower may hear one that
+ *   does not hear it. While calls wait they try by a read whether they reach it.
  */
 import type { Clock, Timer, Timers } from '@ganglion/runtime/contract';
 import type { Consensus, Lease, MemberChange } from '../contract.js';
@@ -75,7 +75,7 @@ class QuorumBound extends ConsensusFacade {
       this.endCalls(new DistributionError('DISTRIBUTION_NO_QUORUM',
         `there has been no leader for ${quorumMs} ms: a majority of the voters is out of reach; ` +
         'whether the call takes effect later is unknown'));
-    } else if (role === 'observer' && this.pending > 0) this.#try(nowMs);
+    } else if (role !== 'leader' && this.pending > 0) this.#try(nowMs);
     if (this.pending > 0) this.#timer = timers.after(quorumMs / LOOKS, () => this.#look());
   }
 

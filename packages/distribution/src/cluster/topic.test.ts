@@ -37,3 +37,36 @@ describe('topics of one log', () => {
     await shared.stop();
   });
 });
+
+describe('a topic that is stopped', () => {
+  it('CONSENSUS-1: says that a proposal may yet be committed', async () => {
+    const own = topic(single({ id: 'a' }), 't');
+    await expect(Promise.all([own.propose(bytes('x')), own.stop()])).rejects.toThrow('unknown');
+  });
+
+  it('CONSENSUS-2: yields nothing that was committed later', async () => {
+    const shared = single({ id: 'a' });
+    const own = topic(shared, 't');
+    await own.propose(bytes('before'));
+    await own.stop();
+    await topic(shared, 't').propose(bytes('after'));
+    const indices: number[] = [];
+    for await (const { index } of own.committed(1)) indices.push(index);
+    expect(indices).toEqual([1]);
+  });
+
+  it('CONSENSUS-5: holds no lease, however far that had come', async () => {
+    for (let reactions = 0; reactions < 20; reactions += 1) {
+      const own = topic(single({ id: 'a' }), 't');
+      const lease = own.lease('x').catch(() => undefined);
+      for (let n = 0; n < reactions; n += 1) await Promise.resolve();
+      await own.stop();
+      expect((await lease)?.isHeld()).not.toBe(true);
+    }
+  });
+});
+
+it.each(['', '\ud800'])('%j is no name of a lease', async (name) => {
+  await expect(topic(single({ id: 'a' }), 't').lease(name)).rejects
+    .toMatchObject({ code: 'DISTRIBUTION_OPTION_INVALID' });
+});

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import type { Committed, Consensus, Lease } from '../contract.js';
-import { requireCommand } from '../options.js';
+import { requireCommand, requireLeaseName } from '../options.js';
 import { ConsensusFacade } from './consensus-facade.js';
 
 /** Begins no text in UTF-8 and no value in MessagePack. */
@@ -52,7 +52,9 @@ class Topic extends ConsensusFacade {
 
   /** Each topic has lease names of its own. */
   override async lease(name: string): Promise<Lease> {
+    requireLeaseName(name);
     const lease = await super.lease(`${this.#topic}:${name}`);
+    this.requireWanted(lease);
     this.#leases.set(name, lease);
     return {
       name,
@@ -77,7 +79,7 @@ class Topic extends ConsensusFacade {
 /**
  * The part of a shared log that has this name, as a consensus of its own. Indices are those of the
  * shared log: they rise, with gaps where others have proposed. To stop it ends its own calls and
- * leases only.
+ * leases only. Its name and a colon count among the 1,024 characters of a lease's name.
  * @param name 1 to 64 letters, digits and `_./-`; `cluster` is that of the members
  */
 export function topic(consensus: Consensus, name: string): Consensus {

@@ -8,6 +8,7 @@ import type {
   Committed, Consensus, ConsensusStatus, Lease, MemberChange,
 } from '../contract.js';
 import { DistributionError } from '../errors.js';
+import { inDoubt } from '../in-doubt.js';
 import { requireChange, requireCommand, requireLeaseName } from '../options.js';
 import { Calls, NOT_MADE } from './calls.js';
 import type { Request } from './calls.js';
@@ -28,7 +29,6 @@ import { GroupWriter } from './writer.js';
 
 /** Bytes of the commands of one transaction, of which etcd takes 1.5 MiB by default. */
 const TRANSACTION_BYTES_MAX = 1_024 * 1_024;
-const UNKNOWN = 'whether what waited takes effect is unknown';
 
 class EtcdConsensus implements Consensus {
   readonly name = 'etcd';
@@ -73,7 +73,7 @@ class EtcdConsensus implements Consensus {
         this.#finish(withdraw({ gateway, prefix, session: grant.id }, epoch)),
     });
     const failed = (cause: unknown): void => this.#end(new DistributionError(
-      'DISTRIBUTION_STOPPED', `the group below ${prefix} is gone; ${UNKNOWN}`, { cause }));
+      'DISTRIBUTION_STOPPED', `the group below ${prefix} is gone`, { cause }));
     this.#reads = new Reads({ prefix, max: pendingMax, gateway, view, failed });
     this.#feed = new Feed({
       prefix, gateway, view, clock, silenceMs: leaseMs,
@@ -151,8 +151,7 @@ class EtcdConsensus implements Consensus {
   }
 
   async stop(): Promise<void> {
-    this.#end(new DistributionError('DISTRIBUTION_STOPPED',
-      `the consensus was stopped; ${UNKNOWN}`));
+    this.#end(new DistributionError('DISTRIBUTION_STOPPED', 'the consensus was stopped'));
     await this.#ending;
   }
 
@@ -205,7 +204,7 @@ class EtcdConsensus implements Consensus {
       this.#calls.done(done);
     } else if (this.#hasBegun) {
       this.#end(new DistributionError('DISTRIBUTION_STOPPED',
-        `another process has started as ${id}; ${UNKNOWN}`));
+        `another process has started as ${id}`));
       return;
     }
     if (!isMember) {
@@ -225,7 +224,7 @@ class EtcdConsensus implements Consensus {
     this.#feed.close();
     this.#finish(this.#retire());
     this.#ending = this.#ending.then(() => this.#gateway.close());
-    this.#calls.end(error);
+    this.#calls.end(inDoubt(error));
     this.#leases.end(error);
     this.#reads.end(error);
     this.#resumeRemovals();

@@ -60,11 +60,11 @@ export type Effect = Session & (
   | { readonly kind: 'over' }
 );
 
-interface SessionState {
+interface SessionState<Tickets = Set<number>> {
   readonly boot: number;
   /** All tickets up to `floor`, and those of `beyond`, have taken effect. */
   floor: number;
-  beyond: readonly number[];
+  readonly beyond: Tickets;
   renewals: number;
   /** As its claims say; 0 before the first. */
   leaseMs: number;
@@ -83,7 +83,7 @@ interface LeaseState {
 
 /** What a snapshot keeps of the state: plain data. */
 export interface SavedGroupState {
-  readonly sessions: readonly (readonly [string, SessionState])[];
+  readonly sessions: readonly (readonly [string, SessionState<readonly number[]>])[];
   readonly leases: readonly (readonly [string, LeaseState])[];
   readonly epoch: number;
 }
@@ -95,11 +95,14 @@ export class GroupState {
   #epoch = 0;
 
   save(): SavedGroupState {
-    return { sessions: [...this.#sessions], leases: [...this.#leases], epoch: this.#epoch };
+    const sessions = [...this.#sessions]
+      .map(([node, state]) => [node, { ...state, beyond: [...state.beyond] }] as const);
+    return { sessions, leases: [...this.#leases], epoch: this.#epoch };
   }
 
   restore({ sessions, leases, epoch }: SavedGroupState): void {
-    this.#sessions = new Map(sessions.map(([node, state]) => [node, { ...state }]));
+    this.#sessions = new Map(
+      sessions.map(([node, state]) => [node, { ...state, beyond: new Set(state.beyond) }]));
     this.#leases = new Map(leases);
     this.#epoch = epoch;
   }
@@ -172,8 +175,8 @@ export class GroupState {
     const known = this.#sessions.get(node);
     if (known !== undefined && known.boot >= boot) return [];
     const ended = known === undefined ? [] : this.#end(node, known);
-    const session = { boot, floor: 0, beyond: [], renewals: 0, leaseMs: 0, isOver: false };
-    this.#sessions.set(node, session);
+    this.#sessions.set(node,
+      { boot, floor: 0, beyond: new Set(), renewals: 0, leaseMs: 0, isOver: false });
     return ended;
   }
 
@@ -228,17 +231,11 @@ export class GroupState {
 }
 
 function isDone({ floor, beyond }: SessionState, ticket: number): boolean {
-  return ticket <= floor || beyond.includes(ticket);
+  return ticket <= floor || beyond.has(ticket);
 }
 
 function take(session: SessionState, ticket: number): void {
-  if (ticket !== session.floor + 1) {
-    session.beyond = [...session.beyond, ticket];
-    return;
-  }
-  session.floor = ticket;
-  while (session.beyond.includes(session.floor + 1)) session.floor += 1;
-  if (session.beyond.length > 0) {
-    session.beyond = session.beyond.filter((each) => each > session.floor);
-  }
+  if (ticket === session.floor + 1) session.floor = ticket;
+  else session.beyond.add(ticket);
+  while (session.beyond.delete(session.floor + 1)) session.floor += 1;
 }

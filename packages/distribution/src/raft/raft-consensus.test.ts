@@ -269,7 +269,7 @@ describe('CLUSTER-C7: raft()', () => {
     let contacts = ['a'];
     const late = await members.start('d', { founders: [], contacts: () => contacts });
     const held = await pass(late.lease('held'));
-    contacts = [];
+    contacts = ['nobody'];
     const [free, again] = [late.lease('free'), late.lease('held')];
     const calls = [late.propose(bytes('x')), free, again, held.release()];
     const settled = Promise.allSettled(calls);
@@ -645,4 +645,12 @@ describe('a leader that is kept busy', () => {
     expect(await pass(ended) - sinceMs).toBeLessThanOrEqual(4);
     await pass(proposing);
   });
+});
+
+it('CONSENSUS-1: a member that was just removed hears of its command', async () => {
+  const { member, leader, pass } = await founded(THREE);
+  const led = await leader();
+  const [removed] = THREE.filter((id) => id !== led);
+  await pass(member(led).changeMembers({ remove: removed }));
+  expect(await pass(member(removed).propose(bytes('x')))).toBe(1);
 });

@@ -9,6 +9,7 @@ import { decode, encode } from '../binary.js';
 import type { Committed, Consensus, ConsensusStatus, Lease, MemberChange } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { History } from '../history.js';
+import { inDoubt } from '../in-doubt.js';
 import { MessageLinks } from '../message-links.js';
 import { requireChange } from '../options.js';
 import { Announcements } from './announcements.js';
@@ -240,17 +241,20 @@ export class RaftConsensus implements Consensus {
 
   /** Gets the log from another node where no leader sends it. */
   #fetch(): void {
-    const isWaiting =
-      this.#submissions.isWaiting || this.#reads.size > 0 || this.#changes.waiting.length > 0;
+    const isWaiting = this.#isWaiting();
     const source = this.#source.next(this.members(), isWaiting);
     if (source !== undefined) this.#node.fetch(source, isWaiting);
   }
 
-  /** No leader tells a member of its removal: who reads or waits for a change asks the others. */
+  #isWaiting(): boolean {
+    return this.#submissions.isWaiting || this.#reads.size + this.#changes.waiting.length > 0;
+  }
+
+  /** No leader tells a member of its removal: who waits for anything asks the others. */
   #contacts(): readonly string[] {
     const { id, contacts } = this.#options;
     const known = contacts();
-    if (known.length > 0 || this.#reads.size + this.#changes.waiting.length === 0) return known;
+    if (known.length > 0 || !this.#isWaiting()) return known;
     return this.members().filter((member) => member !== id);
   }
 
@@ -382,9 +386,9 @@ export class RaftConsensus implements Consensus {
     this.#timer?.cancel();
     this.#announcements.end();
     this.#held.clear();
-    this.#submissions.end(error);
+    this.#submissions.end(inDoubt(error));
     this.#reads.end(error);
-    this.#changes.end(error);
+    this.#changes.end(inDoubt(error));
     this.#history.end();
   }
 

@@ -23,3 +23,24 @@ it('a batch holds what is proposed until it is due, up to the size of one comman
   expect(submissions.due('b')).toHaveLength(1);
   expect(submissions.due('c')).toHaveLength(3);
 });
+
+it.each([['slow', 0], ['lost', 2]])('SUBMISSIONS-1: of a %s backlog, %i go again', (how, n) => {
+  const { clock } = virtualTime();
+  const submissions =
+    new Submissions({ clock, commandBytesMax: 50_000, pendingMax: 9, leaseWaitersMax: 1 });
+  const propose = (): void =>
+    submissions.propose(new Uint8Array(50_000), { resolve: () => 0, reject: () => 0 });
+  submissions.begin({ node: 'a', boot: 1 });
+  propose();
+  propose();
+  expect(submissions.due('b')).toHaveLength(2);
+  for (let round = 0; round < 3; round += 1) {
+    for (let tick = 0; tick < 100; tick += 1) submissions.tick();
+    expect(submissions.due('b').map((bytes) => decode(commandForm, bytes)))
+      .toMatchObject([{ kind: 'renew', ticket: 3 }]);
+  }
+  propose();
+  expect(submissions.due('b')).toHaveLength(1);
+  for (const ticket of how === 'slow' ? [1, 2, 3] : [1, 3]) submissions.done(ticket);
+  expect(submissions.due('b')).toHaveLength(n);
+});

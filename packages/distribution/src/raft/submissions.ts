@@ -1,6 +1,9 @@
 /**
  * What one member has asked of its group and is not done yet. Each is passed to the leader until it
  * has taken effect, which it does once (GROUP-1).
+ *
+ * SUBMISSIONS-1: a large backlog goes to the same leader again only if some of it was lost, for the
+ *   copies would make a slow group slower. It was, if a renewal sent after it is done first.
  */
 import { ByteWriter, decode, encode } from '../binary.js';
 import { DistributionError } from '../errors.js';
@@ -46,6 +49,10 @@ const NOBODY: Session = { node: '', boot: 0 };
 
 /** Until everything is passed to the same leader again: a connection may have broken. */
 const PATIENCE_TICKS = 40;
+/** So much is passed again without asking whether it was lost. */
+const BLIND_BYTES_MAX = 64 * 1_024;
+/** Of the renewal of SUBMISSIONS-1. */
+const PROBER: Caller = { resolve: () => undefined, reject: () => undefined };
 
 /** See the file's header. */
 export class Submissions {
@@ -149,13 +156,19 @@ export class Submissions {
     if (this.#leader === leader) return fresh;
     this.#leader = leader;
     this.#ticks = 0;
-    return [...this.#submissions.values()].filter(({ isDone }) => !isDone)
-      .map(({ command }) => command);
+    return this.#undone().map(({ command }) => command);
   }
 
   tick(): void {
     this.#ticks += 1;
-    if (this.#ticks >= PATIENCE_TICKS) this.#leader = undefined;
+    if (this.#ticks < PATIENCE_TICKS || this.#leader === undefined) return;
+    this.#ticks = 0;
+    const undone = this.#undone();
+    const bytes = undone.reduce((sum, { command }) => sum + command.length, 0);
+    const probe = undone.find(({ callers }) => callers[0] === PROBER);
+    if (bytes <= BLIND_BYTES_MAX) this.#leader = undefined;
+    else if (probe === undefined) this.add({ kind: 'renew' }, PROBER);
+    else if (!this.#fresh.includes(probe.command)) this.#fresh.push(probe.command);
   }
 
   /**
@@ -177,6 +190,8 @@ export class Submissions {
   /** It has taken effect. Returns when it was asked for, if it is one of these. */
   done(ticket: number): number | undefined {
     const submission = this.#submissions.get(ticket);
+    const isProbe = submission?.callers[0] === PROBER;
+    if (isProbe && this.#undone()[0] !== submission) this.#leader = undefined;
     if (submission !== undefined) submission.isDone = true;
     return submission?.sinceMs;
   }
@@ -220,6 +235,10 @@ export class Submissions {
   end(error: DistributionError): void {
     this.#closeBatch();
     for (const ticket of this.#submissions.keys()) this.settle(ticket, error);
+  }
+
+  #undone(): readonly Submission[] {
+    return [...this.#submissions.values()].filter(({ isDone }) => !isDone);
   }
 
   #closeBatch(): void {

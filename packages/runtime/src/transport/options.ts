@@ -52,6 +52,7 @@ export interface SocketTransportOptions extends TransportLimits {
   /**
    * Time for a peer to answer a close, or to take more of what was sent before, after which the
    * socket is destroyed. `ws` cannot see a peer take more: there it is the time for all of it.
+   * No transport sees that of the bytes which the system has already: a slow link needs more.
    * @default 5000
    */
   readonly closeTimeoutMs?: number;

@@ -62,7 +62,10 @@ class QuorumBound extends ConsensusFacade {
       this.#triedMs = this.#ledMs;
       this.#look();
     }
-    return call;
+    const result = await call;
+    // The read may wait behind many calls of this node: their answers are as good.
+    if (this.#isTrying) this.#triedMs = this.#options.clock.monotonicMs();
+    return result;
   }
 
   #look(): void {

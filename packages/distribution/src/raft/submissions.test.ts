@@ -39,6 +39,7 @@ it.each([['slow', 0], ['lost', 2]])('SUBMISSIONS-1: of a %s backlog, %i go again
     expect(submissions.due('b').map((bytes) => decode(commandForm, bytes)))
       .toMatchObject([{ kind: 'renew', ticket: 3 }]);
   }
+  expect(submissions.concernsLeases).toBe(false);
   propose();
   expect(submissions.due('b')).toHaveLength(1);
   for (const ticket of how === 'slow' ? [1, 2, 3] : [1, 3]) submissions.done(ticket);

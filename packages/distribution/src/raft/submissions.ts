@@ -84,7 +84,8 @@ export class Submissions {
 
   /** Whether it asks for a lease, renews one or gives one up. */
   get concernsLeases(): boolean {
-    return this.issued.some(({ kind }) => kind !== 'commands');
+    return [...this.#submissions.values()]
+      .some(({ kind, callers }) => kind !== 'commands' && callers[0] !== PROBER);
   }
 
   /** Whether anything has not taken effect, as far as this member has read the log. */

@@ -28,11 +28,11 @@ export const Kin = actor(import.meta.url, 'Kin', {
   },
 });
 
-function family() {
+function family(sizes = {}) {
   heard.length = 0;
   ended.length = 0;
   onTestFinished(() => void vi.restoreAllMocks());
-  const nodes = steppedCluster(['a', 'b'], { behaviours: [Kin], workers: 1 });
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Kin], workers: 1, ...sizes });
   const a = nodes.system('a');
   return { nodes, a, parent: a.spawn(0, Kin, 'parent') };
 }
@@ -65,6 +65,22 @@ test.each([true, false].flatMap((isAnswered) => [
   nodes.change('a', 'gone');
   await nodes.settle();
   expect(heard).toEqual(expected);
+});
+
+test('TETHER-1: a node without room for the news kills the child', async () => {
+  const { nodes, a, parent } = family({ maxActors: 16 });
+  const b = nodes.system('b');
+  loseAnswers();
+  parent.tell.link({ other: a.spawnOn('b', Kin, 'child') });
+  await nodes.settle();
+  // From the other node, so that the control thread keeps no block for itself.
+  const others = Array.from({ length: 8 }, () => a.spawnOn('b', Kin, 'unlinked'));
+  expect(() => Array.from({ length: 16 }, () => b.spawn(0, Kin, 'filler'))).toThrow('maxActors');
+  await nodes.settle();
+  expect(others.at(-1)?.alive).toBe(false);
+  nodes.change('a', 'gone');
+  await nodes.settle();
+  expect(b.exits.map(({ reason }) => reason)).toEqual(['killed']);
 });
 
 test('REQUEST-3: an exit has its reason, however quick the worker is', async () => {

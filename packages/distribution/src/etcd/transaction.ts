@@ -33,9 +33,8 @@ const put = (prefix: string, name: string, value: object): Operation => ({
   request_put: { key: keyOf(prefix, name), value: base64(JSON.stringify(value)) },
 });
 
-const remove = (prefix: string, name: string): Operation => ({
-  request_delete_range: { key: keyOf(prefix, name) },
-});
+/** @param key as `keyOf` gives it */
+export const removal = (key: string): Operation => ({ request_delete_range: { key } });
 
 /** Nothing has changed the group since that revision, 0 if there was no group. */
 const isUnchanged = (prefix: string, revision: number): object => ({
@@ -78,7 +77,7 @@ export function transactionOf(
       const value = base64(JSON.stringify(claim));
       operations.push({ request_put: { key, value, lease: session } });
     } else if (request.kind === 'release') {
-      operations.push(remove(prefix, claimKey(request.epoch)));
+      operations.push(removal(keyOf(prefix, claimKey(request.epoch))));
     } else {
       const isMember = 'add' in request.change;
       const other = 'add' in request.change ? request.change.add : request.change.remove;
@@ -99,6 +98,6 @@ export function transactionOf(
   const group: GroupText = { ganglion: FORM, commands, claims };
   return {
     compare: [isUnchanged(prefix, view.group.revision)],
-    success: [...operations, remove(prefix, turnKey(id)), put(prefix, GROUP, group)],
+    success: [...operations, removal(keyOf(prefix, turnKey(id))), put(prefix, GROUP, group)],
   };
 }

@@ -5,6 +5,7 @@
 import { BATCH_MAX } from './calls.js';
 import type { Caller } from './gateway.js';
 import { claimKey, keyOf } from './group-keys.js';
+import { removal } from './transaction.js';
 
 export interface LeftSession {
   readonly gateway: Caller;
@@ -12,8 +13,6 @@ export interface LeftSession {
   /** Id of its grant. */
   readonly session: string;
 }
-
-const removal = (key: string): object => ({ request_delete_range: { key } });
 
 /** Removes all its keys but the claims of these epochs. etcd knows them; a view may lag. */
 export async function withdrawBut(left: LeftSession, epochs: readonly number[]): Promise<void> {

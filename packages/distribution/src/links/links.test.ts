@@ -6,7 +6,9 @@ import type { MemoryNetwork } from '@ganglion/runtime';
 import type { Connection, Transport } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { afterEach, describe, expect, it } from 'vitest';
-import { decodeWelcome, encodeBatch, encodeGreeting, encodeWelcome } from './link-frames.js';
+import {
+  decodeWelcome, encodeAcknowledgement, encodeBatch, encodeGreeting, encodeWelcome,
+} from './link-frames.js';
 import type { LinksOptions } from './links-options.js';
 import type { Links } from './links.js';
 import { links } from './links.js';
@@ -92,17 +94,20 @@ async function listenMutely(
   network: MemoryNetwork,
   address: string,
   onClose: () => void,
-): Promise<void> {
+): Promise<readonly Connection[]> {
+  const accepted: Connection[] = [];
   const session = { boot: 1, number: 1 };
   let frames = 0;
   await memoryTransport({ network }).listen(address, (connection) => ({
     onFrame: () => {
       frames += 1;
       if (frames > 1) return;
+      accepted.push(connection);
       connection.send(encodeWelcome({ session, received: 0, frameBytesMax: 65_536 }));
     },
     onClose,
   }));
+  return accepted;
 }
 
 describe('CLUSTER-C8: links()', () => {
@@ -625,4 +630,20 @@ it('LINK-2: frames come back after those that a closing connection still reads',
   a.send('b', new Uint8Array(1));
   await a.stop();
   expect(lengths).toEqual([20_000, 1]);
+});
+
+it('an arrival is progress, although who hears of it sends the next frame', async () => {
+  const { network, start, pass, told } = linkScene();
+  const send = (): void => a.send('b', bytes('x'), new Uint8Array(1));
+  const attachments = { allocate: () => undefined, free: send };
+  const a = await start('a', { giveUpMs: 300, attachments });
+  const accepted = await listenMutely(network, 'b', () => undefined);
+  send();
+  send();
+  await pass(100);
+  for (let batch = 1; batch <= 8; batch += 1) {
+    accepted[0].send(encodeAcknowledgement(batch));
+    await pass(100);
+    expect(told).toEqual([]);
+  }
 });

@@ -151,7 +151,8 @@ export interface Consensus {
    */
   committed(from: number): AsyncIterable<Committed>;
   /**
-   * Resolves when the lease is held, in the order of the calls.
+   * Resolves when the lease is held: in the order of the calls on one member, and among members
+   * in the order in which the calls reach the group.
    * @param name 1 to 1,024 characters
    * @throws DistributionError DISTRIBUTION_LEASE_QUEUE_FULL if too many wait for this name.
    */

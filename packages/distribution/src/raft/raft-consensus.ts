@@ -82,7 +82,7 @@ export class RaftConsensus implements Consensus {
     this.#reads = new Reads(lastRead, options.pendingMax);
     this.#source = new Source({ random: random.fork('source'), contacts: () => this.#contacts() });
     this.#electorate = new Electorate(id, options.isAlive);
-    this.#held = new HeldLeases(clock, (ticket, epoch) => this.#submissions.settle(ticket, epoch));
+    this.#held = new HeldLeases(clock, (ticket, epoch) => this.#submissions.grant(ticket, epoch));
     this.#history = new History(options);
     this.#submissions = new Submissions(options);
     this.#submissions.begin({ node: id, boot });

@@ -4,6 +4,8 @@
  *
  * SUBMISSIONS-1: a large backlog goes to the same leader again only if some of it was lost, for the
  *   copies would make a slow group slower. It was, if a renewal sent after it is done first.
+ * SUBMISSIONS-2: a claim whose message was lost is overtaken in the group's line. Its caller is not
+ *   by those of this member: a lease goes to the one that has waited longest for the name.
  */
 import { ByteWriter, decode, encode } from '../binary.js';
 import { DistributionError } from '../errors.js';
@@ -25,12 +27,14 @@ export interface Caller {
 
 interface Submission {
   readonly kind: GroupCommand['kind'];
+  /** The lease that it claims. */
+  readonly name: string | undefined;
   /** As it will be in the log. */
-  command: Uint8Array;
+  readonly command: Uint8Array;
   /** When it was asked for. */
   readonly sinceMs: number;
   /** Of commands one for each, in their order. */
-  readonly callers: readonly Caller[];
+  callers: readonly Caller[];
   /** It has taken effect; who asks for a lease may still wait. */
   isDone: boolean;
 }
@@ -205,6 +209,21 @@ export class Submissions {
     if (this.#submissions.get(ticket)?.kind !== 'acquire') this.settle(ticket, last);
   }
 
+  /** The claim with this ticket has got its lease (SUBMISSIONS-2). */
+  grant(ticket: number, epoch: number): void {
+    const granted = this.#submissions.get(ticket);
+    if (granted === undefined) return;
+    const overtaken = [];
+    for (const each of this.#submissions.values()) {
+      if (each === granted) break;
+      if (each.name === granted.name) overtaken.push(each);
+    }
+    for (const each of overtaken.toReversed()) {
+      [each.callers, granted.callers] = [granted.callers, each.callers];
+    }
+    this.settle(ticket, epoch);
+  }
+
   /** @param result of the last caller; those before it have lower ones */
   settle(ticket: number, result: number | DistributionError): void {
     const submission = this.#submissions.get(ticket);
@@ -257,7 +276,9 @@ export class Submissions {
     const { node, boot } = this.#session ?? NOBODY;
     const command = encode(commandForm, { node, boot, ticket, ...content }, this.#entries);
     this.#fresh.push(command);
-    this.#submissions.set(ticket, { kind: content.kind, command, sinceMs, callers, isDone: false });
+    const { kind } = content;
+    const name = kind === 'acquire' ? content.name : undefined;
+    this.#submissions.set(ticket, { kind, name, command, sinceMs, callers, isDone: false });
   }
 
   #requireRoom(): void {

@@ -11,8 +11,9 @@ import { seededRandom } from '@ganglion/runtime';
 import type { Random } from '@ganglion/runtime/contract';
 import { SimulatedHost, SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
 import type { HostParts, VirtualTime } from '@ganglion/runtime/testing';
-import type { Consensus, Lease } from '../contract.js';
+import type { Consensus, DistributionError, Lease } from '../contract.js';
 import { raft } from '../raft/raft.js';
+import { BurstClients, burstLimits } from './burst-clients.js';
 import { StoreClients } from './store-clients.js';
 import { Trace } from './trace.js';
 
@@ -21,6 +22,11 @@ export interface GroupSimulationOptions {
   readonly nodes: number;
   /** Of virtual time. */
   readonly minutes: number;
+  /**
+   * The clients of a key-value store, or bursts of calls against tiny limits, also the transport's.
+   * @default 'store'
+   */
+  readonly load?: 'store' | 'bursts';
 }
 
 export interface GroupSimulationReport {
@@ -41,6 +47,8 @@ const THINK_MS_MAX = 1_500;
 const LEASE_MS = 2_000;
 /** Long enough for a lease to end while its holder believes in it. */
 const HOLD_MS_MAX = 10 * LEASE_MS;
+/** Less than a burst. */
+const NARROW = Object.freeze({ frameBytesMax: 32_768, bufferedBytesMax: 65_536 });
 
 interface Member {
   readonly id: string;
@@ -56,10 +64,10 @@ class GroupSimulation {
   readonly #members: readonly Member[];
   readonly #trace = new Trace();
   readonly #violations = new Set<string>();
-  readonly #store: StoreClients;
+  readonly #clients: StoreClients | BurstClients;
   #isHealed = false;
 
-  constructor({ seed, nodes }: GroupSimulationOptions) {
+  constructor({ seed, nodes, load }: GroupSimulationOptions) {
     this.#random = seededRandom(seed);
     const { clock, timers } = this.#time;
     const watcher = {
@@ -67,7 +75,8 @@ class GroupSimulation {
       note: (event: string) => this.#trace.note(event),
       violate: (sentence: string) => this.#violate(sentence),
     };
-    this.#store = new StoreClients(watcher, THINK_MS_MAX);
+    this.#clients =
+      load === 'bursts' ? new BurstClients(watcher) : new StoreClients(watcher, THINK_MS_MAX);
     this.#network = new SimulatedNetwork({ timers, random: this.#random.fork('network') });
     this.#members = Array.from({ length: nodes }, (_, n): Member => {
       const id = `n${n}`;
@@ -81,6 +90,7 @@ class GroupSimulation {
   }
 
   async run(minutes: number): Promise<GroupSimulationReport> {
+    const store = this.#clients instanceof StoreClients ? this.#clients : undefined;
     for (const member of this.#members) this.#start(member);
     for (let window = 1; this.#time.clock.monotonicMs() < minutes * 60_000; window += 1) {
       this.#isHealed = false;
@@ -90,12 +100,12 @@ class GroupSimulation {
       for (const member of this.#members) if (!member.isUp) this.#start(member);
       const healedMs = this.#time.clock.monotonicMs();
       await this.#pass(HEALED_MS);
-      const missing = this.#store.missing(this.#members.length, healedMs);
+      const missing = this.#clients.missing(this.#members.length, healedMs);
       if (missing !== undefined) this.#violate(`after ${HEALED_MS} ms without faults ${missing}`);
-      this.#store.checkWindow(window);
+      store?.checkWindow(window);
     }
-    this.#store.checkHistory();
-    const { committed, operations } = this.#store;
+    store?.checkHistory();
+    const { committed, operations } = this.#clients;
     const violations = [...this.#violations];
     return { trace: this.#trace.hash, violations, committed, operations };
   }
@@ -126,7 +136,7 @@ class GroupSimulation {
     } else if (member.isUp) {
       member.isUp = false;
       member.lease = undefined;
-      this.#store.forget(member.id);
+      this.#clients.forget(member.id);
       await member.host.crash();
       const downMs = this.#random.below(DOWN_MS_MAX);
       this.#time.timers.after(downMs, () => {
@@ -153,9 +163,11 @@ class GroupSimulation {
       founders: this.#members.map(({ id }) => id),
       leaseMs: LEASE_MS,
       snapshotBytes: 16_384,
+      ...(this.#clients instanceof BurstClients &&
+        { ...burstLimits, transport: this.#network.transport(member.id, NARROW) }),
     });
     await Promise.all([
-      this.#store.run(member.id, { ...parts, consensus }),
+      this.#clients.run(member.id, { ...parts, consensus }),
       this.#hold(member, consensus, parts),
     ]);
   }
@@ -165,9 +177,12 @@ class GroupSimulation {
     member: Member, consensus: Consensus, { random, timers }: HostParts,
   ): Promise<never> {
     for (;;) {
-      member.lease = await consensus.lease('singleton');
+      member.lease = await consensus.lease('singleton').catch((error: DistributionError) => {
+        if (error.code !== 'DISTRIBUTION_PENDING_FULL') throw error;
+        return undefined;
+      });
       await timers.sleep(random.below(HOLD_MS_MAX));
-      await member.lease.release();
+      await member.lease?.release();
     }
   }
 

@@ -14,8 +14,14 @@ function invalid(message: string): RuntimeError {
   return new RuntimeError('RUNTIME_OPTION_INVALID', message);
 }
 
+/** @throws RuntimeError RUNTIME_OPTION_INVALID unless `given` is an object; it may be a secret. */
+export function requireOptions(owner: string, given: unknown): void {
+  if (typeof given !== 'object' || given === null) throw invalid(`${owner} takes an object`);
+}
+
 /** Lays `given` over `defaults` and refuses keys that `defaults` does not have. */
 export function overlay<T extends object>(owner: string, defaults: T, given: Partial<T>): T {
+  requireOptions(owner, given);
   const known = Object.keys(defaults);
   const result: Partial<T> = { ...defaults };
   for (const key of Object.keys(given)) {

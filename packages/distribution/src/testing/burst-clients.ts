@@ -10,10 +10,10 @@ import { DistributionError } from '../errors.js';
 import type { StoreMember, StoreWatcher } from './store-clients.js';
 
 /** Of the members. */
-export const burstLimits = Object.freeze({
+export const burstLimits = {
   commandBytesMax: 4_096, retainedMax: 64, retainedBytesMax: 16_384, pendingMax: 128,
   leaseWaitersMax: 6, trailingEntries: 8,
-});
+} as const;
 
 const THINK_MS_MAX = 3_000;
 const COMMANDS_MAX = 2 * burstLimits.pendingMax;

@@ -3,7 +3,7 @@
  * process ids, which mean nothing in another container. Node has no flock(2); the program flock(1)
  * calls it on a descriptor that it inherits, and the lock stays when that program has ended.
  *
- * Where the program cannot be run, or the file system refuses, no file is locked.
+ * Where the program is missing or forbidden, or the file system refuses, no file is locked.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,7 +19,13 @@ export interface KernelLocks {
   isLeft(path: string): Promise<boolean>;
 }
 
-/** False only if another has a lock that is in the way. */
+/** The last is of Node's permission model. */
+const WITHOUT_PROGRAM = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ERR_ACCESS_DENIED']);
+
+/**
+ * False only if another has a lock that is in the way. Throws for what may pass, such as a lack of
+ * descriptors: that says nothing about the holder.
+ */
 async function flock(descriptor: number, kind: '-s' | '-x'): Promise<boolean> {
   try {
     const child = spawn('flock', [kind, '-n', '3'], {
@@ -28,16 +34,23 @@ async function flock(descriptor: number, kind: '-s' | '-x'): Promise<boolean> {
     // That of BusyBox ends with 1 also when it fails, but then it says why.
     let hasFailed = false;
     child.stderr?.on('data', () => void (hasFailed = true));
-    const [code] = await once(child, 'close') as [number | null];
+    const [code, signal] = await once(child, 'close') as [number | null, string | null];
+    if (code === null) throw new Error(`flock was ended by ${signal}`);
     return code !== 1 || hasFailed;
-  } catch {
-    return true;
+  } catch (error) {
+    if (WITHOUT_PROGRAM.has((error as NodeJS.ErrnoException).code ?? '')) return true;
+    throw error;
   }
 }
 
 async function hold(path: string): Promise<() => void> {
   const descriptor = openSync(path, 'r+');
-  await flock(descriptor, '-x');
+  try {
+    await flock(descriptor, '-x');
+  } catch (error) {
+    closeSync(descriptor);
+    throw error;
+  }
   return () => closeSync(descriptor);
 }
 

@@ -13,7 +13,7 @@ import { join, resolve } from 'node:path';
 
 import type { Cache } from '../contract.js';
 import { RuntimeError } from '../errors.js';
-import { overlay, requireInteger, requirePath } from '../options.js';
+import { overlay, requireInteger, requireOptions, requirePath } from '../options.js';
 import { crc32c } from './crc32c.js';
 
 /** Where bytes are kept, and how many. */
@@ -33,7 +33,9 @@ export const cacheDefaults: Omit<Required<CacheOptions>, 'root'> = Object.freeze
 });
 
 /** @throws RuntimeError RUNTIME_OPTION_INVALID */
-export function resolveCacheOptions({ root, ...limits }: CacheOptions): Required<CacheOptions> {
+export function resolveCacheOptions(options: CacheOptions): Required<CacheOptions> {
+  requireOptions('cache', options);
+  const { root, ...limits } = options;
   requirePath('root', root);
   const resolved = overlay('cache', cacheDefaults, limits);
   requireInteger('sizeBytesMax', resolved.sizeBytesMax, { min: 0, max: Number.MAX_SAFE_INTEGER });

@@ -349,6 +349,13 @@ describe.runIf(spawnSync('flock', ['--help']).error === undefined)('locks of con
     expect(await answer).toBe(false);
   });
 
+  it('LOCK-1: a flock that is killed has not said that a lock is free', async () => {
+    await writeFile(join(root, 'flock'), '#!/bin/sh\nkill -9 $$\n', { mode: 0o755 });
+    vi.stubEnv('PATH', root);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await expect(nodeStorage({ root }).lock('lock')).rejects.toThrow('flock was ended by SIGKILL');
+  });
+
   it('ids alone decide where there is no flock', async () => {
     vi.stubEnv('PATH', root);
     onTestFinished(() => void vi.unstubAllEnvs());

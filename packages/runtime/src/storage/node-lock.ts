@@ -156,7 +156,8 @@ export class ProcessLock {
     } finally {
       if (isLinked && unlock !== undefined) this.#unlocks.set(path, unlock);
       else unlock?.();
-      await this.#files.remove(candidate);
+      // One that stays does no harm; a caller that got an error could not give the lock back.
+      await this.#files.remove(candidate).catch(() => undefined);
     }
   }
 

@@ -3,8 +3,9 @@
  *
  * Invariants: (1) record i is at `offsets[i]` of the file, or in `writing`, or in `pending`, in
  * this order; (2) a batch is written only when the one before it is on stable storage; (3) after a
- * failure of the file system nothing more is written, since nobody knows what is on the disk; (4)
- * after the last record there is nothing, or zeros up to the end of the file.
+ * write or sync has failed nothing more is written, since nobody knows what is on the disk; (4)
+ * after the last record there is nothing, or zeros up to the end of the file, or what was found
+ * there. That goes before the first write and no earlier: who refuses the log leaves it whole.
  */
 import assert from 'node:assert/strict';
 
@@ -70,6 +71,7 @@ class NodeLog implements Log {
   #endOffset: number;
   /** Up to where the file was written. */
   #size: number;
+  #hasTornEnd: boolean;
   #writing = new LogBatch();
   #pending = new LogBatch();
   #queuedSync: Promise<void> | undefined;
@@ -78,12 +80,13 @@ class NodeLog implements Log {
   #failure: RuntimeError | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(parts: NodeLogParts, contents: LogContents) {
+  constructor(parts: NodeLogParts, contents: LogContents, size: number) {
     this.#parts = parts;
     this.#salt = contents.salt;
     this.#offsets = contents.offsets;
     this.#endOffset = contents.endOffset;
     this.#size = contents.endOffset;
+    this.#hasTornEnd = size > contents.endOffset;
   }
 
   get length(): number {
@@ -170,6 +173,7 @@ class NodeLog implements Log {
   async #writeBatch(): Promise<void> {
     const batch = this.#pending;
     if (batch.sizeBytes === 0) return;
+    if (this.#hasTornEnd) await this.#cutEnd();
     const end = this.#endOffset + batch.sizeBytes;
     const growth = Math.min(Math.max(end, GROWTH_BYTES.min), GROWTH_BYTES.max);
     const isPadded = end > this.#size && batch.sizeBytes <= PADDED_BYTES_MAX;
@@ -191,8 +195,13 @@ class NodeLog implements Log {
     this.#truncations += 1;
     this.#offsets.length = length;
     this.#endOffset = endOffset;
-    this.#size = endOffset;
-    await this.#parts.file.truncate(endOffset);
+    await this.#cutEnd();
+  }
+
+  async #cutEnd(): Promise<void> {
+    this.#size = this.#endOffset;
+    this.#hasTornEnd = false;
+    await this.#parts.file.truncate(this.#endOffset);
     await this.#parts.file.sync();
   }
 
@@ -203,7 +212,10 @@ class NodeLog implements Log {
     index: number,
   ): Promise<Uint8Array | undefined> {
     const truncations = this.#truncations;
-    const record = await this.#guard(() => readRecord(source, offset, { salt: this.#salt, index }));
+    const record = await readRecord(source, offset, { salt: this.#salt, index }).catch((cause) => {
+      this.#requireOpen();
+      throw failed(this.#parts.name, cause);
+    });
     if (truncations !== this.#truncations) return undefined;
     if (record !== undefined) return new Uint8Array(record.payload);
     const message = `${this.#parts.name}: record ${index} at byte ${offset} fails its check`;
@@ -212,21 +224,18 @@ class NodeLog implements Log {
 
   /** A closed log ends with its last record; not synced, since zeros do no harm. */
   async #cutZeros(): Promise<void> {
-    await this.#parts.file.truncate(this.#endOffset);
+    if (!this.#hasTornEnd) await this.#parts.file.truncate(this.#endOffset);
   }
 
   async #closeNow(): Promise<void> {
     try {
       if (this.#failure === undefined) {
         await this.#sync();
-        await this.#guard(() => this.#cutZeros());
+        await this.#serial.run(() => this.#guard(() => this.#cutZeros()));
       }
     } finally {
-      try {
-        await this.#parts.file.close();
-      } finally {
-        this.#parts.onClose();
-      }
+      const { name, file, onClose } = this.#parts;
+      await file.close().catch((cause) => Promise.reject(failed(name, cause))).finally(onClose);
     }
   }
 
@@ -247,13 +256,12 @@ class NodeLog implements Log {
   }
 }
 
-/** Reads the file's records and cuts off a torn end. */
+/** Reads the file's records, up to a torn end. */
 export async function openNodeLog(parts: NodeLogParts): Promise<Log> {
   const { name, file } = parts;
   const size = await file.size();
   const contents = await scanLog(name, new WindowSource(file, size));
-  if (contents.endOffset < size) await file.truncate(contents.endOffset);
   // A process that was killed may have left records that are read here and were never synced.
   if (size > LOG_HEADER_BYTES) await file.sync();
-  return new NodeLog(parts, contents);
+  return new NodeLog(parts, contents, size);
 }

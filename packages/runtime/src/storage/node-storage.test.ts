@@ -7,7 +7,8 @@ import { dirname, join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import type { Log } from '../contract.js';
-import { nodeStorage } from './node-storage.js';
+import { nodeFiles } from './files.js';
+import { nodeStorage, storageOn } from './node-storage.js';
 
 let root: string;
 
@@ -47,7 +48,52 @@ async function damage(path: string, at: number): Promise<void> {
   await handle.close();
 }
 
+const fail = (): Promise<never> => Promise.reject(new Error('EIO'));
+
+describe('nodeStorage after a failure', () => {
+  it('leaves a damaged end on the disk until the next write', async () => {
+    const path = await writeLog([['first', 'x'.repeat(9_000)]]);
+    await damage(path, 33);
+    const damaged = await readFile(path);
+    await writeLog([[]]);
+    expect((await readFile(path)).equals(damaged)).toBe(true);
+    await writeLog([['other']]);
+    expect(await readFile(path)).toHaveLength(16 + 16 + 'other'.length);
+  });
+
+  it('LOG-1: syncs the folders that an attempt before has made', async () => {
+    await expect(storageOn({ ...nodeFiles, syncFolder: fail }, { root }).openLog('a/log'))
+      .rejects.toThrow('EIO');
+    const synced: string[] = [];
+    const syncFolder = async (path: string): Promise<void> => void synced.push(path);
+    await (await storageOn({ ...nodeFiles, syncFolder }, { root }).openLog('a/log')).close();
+    expect(synced).toEqual([join(root, 'a'), root]);
+  });
+
+  it('has nothing of a first append', async () => {
+    const storage = storageOn({ ...nodeFiles, syncFolder: fail }, { root });
+    await expect(storage.append('file', bytes('a'))).rejects.toThrow('EIO');
+    expect(await storage.read('file')).toBe(undefined);
+  });
+
+  it('of a read still writes what waits, and names a close that overtakes one', async () => {
+    const path = await writeLog([['a']]);
+    const file = { ...await nodeFiles.open(path, 'update') };
+    const log = await storageOn({ ...nodeFiles, open: async () => file }, { root }).openLog('log');
+    log.append(bytes('b'));
+    file.read = fail;
+    await expect(records(log)).rejects.toMatchObject({ code: 'RUNTIME_STORAGE_FAILED' });
+    file.read = () => log.close().then(fail);
+    await expect(records(log)).rejects.toMatchObject({ code: 'RUNTIME_LOG_CLOSED' });
+    expect(await readFile(path)).toHaveLength(16 + 2 * 17);
+  });
+});
+
 describe('nodeStorage', () => {
+  it('RUNTIME_OPTION_INVALID: a path in the place of the options', () => {
+    expect(() => nodeStorage(root as never)).toThrow('storage takes an object');
+  });
+
   it('is called by its path, a short one below the working folder', () => {
     expect(nodeStorage({ root }).place).toBe(root);
     expect(nodeStorage({ root: 'runs/first' }).place).toBe(join('runs', 'first'));

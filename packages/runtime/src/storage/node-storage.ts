@@ -1,16 +1,16 @@
 /**
  * Storage in files below one folder.
  *
- * Invariants: (1) a name's file is only ever replaced by a rename of a synced one, whose folder is
- * synced after it; (2) operations on one name run one after another; (3) what begins with a dot is
- * a temporary file and no name; (4) an append that fails is cut off again.
+ * Invariants: (1) a name's file is only ever replaced by a rename of a synced one, whose folders
+ * are synced after it; (2) operations on one name run one after another; (3) what begins with a dot
+ * is a temporary file and no name; (4) an append that fails is cut off again.
  */
 import { randomInt } from 'node:crypto';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 
 import type { LockAttempt, Log, Storage } from '../contract.js';
 import { RuntimeError, textOf } from '../errors.js';
-import { requireInteger, requirePath } from '../options.js';
+import { requireInteger, requireOptions, requirePath } from '../options.js';
 import { isMissing, nodeFiles } from './files.js';
 import type { Files, OpenMode } from './files.js';
 import type { OpenFile } from './open-file.js';
@@ -100,8 +100,10 @@ class NodeStorage implements Storage {
       const file = await this.#openIfThere(path, 'update');
       if (file === undefined) {
         this.#requireSize(name, bytes.length);
-        await this.#writeWhole(path, bytes);
-        return;
+        return this.#writeWhole(path, bytes).catch(async (error: unknown) => {
+          await this.#files.remove(path).catch(() => undefined); // the first error says why
+          throw error;
+        });
       }
       try {
         const before = await file.size();
@@ -148,6 +150,7 @@ class NodeStorage implements Storage {
       const onClose = (): void => void this.#openLogs.delete(name);
       const shown = this.#shown(name);
       try {
+        await this.#syncFolders(path);
         const log = await openNodeLog({ name: shown, file, limits: this.#limits, onClose });
         this.#openLogs.add(name);
         return log;
@@ -167,9 +170,8 @@ class NodeStorage implements Storage {
 
   /** Puts `bytes` in the place of the file by a rename, so that it is never half-written. */
   async #writeWhole(path: string, bytes: Uint8Array): Promise<void> {
-    const folder = dirname(path);
     const temporary = temporaryOf(path);
-    await this.#files.makeFolder(folder);
+    await this.#files.makeFolder(dirname(path));
     try {
       const file = await this.#files.open(temporary, 'create');
       try {
@@ -184,7 +186,14 @@ class NodeStorage implements Storage {
       await this.#files.remove(temporary).catch(() => undefined);
       throw error;
     }
-    await this.#files.syncFolder(folder);
+    await this.#syncFolders(path);
+  }
+
+  /** All up to the root: whoever made an entry may have failed or ended before it had synced it. */
+  async #syncFolders(path: string): Promise<void> {
+    for (let entry = path; entry !== this.#root; entry = dirname(entry)) {
+      await this.#files.syncFolder(dirname(entry));
+    }
   }
 
   async #openOrBegin(path: string): Promise<OpenFile> {
@@ -261,6 +270,7 @@ export function storageOn(
   options: NodeStorageOptions,
   processes: Processes = nodeProcesses,
 ): Storage {
+  requireOptions('storage', options);
   const { root, quickSyncMs = 0, ...limits } = options;
   requirePath('root', root);
   requireInteger('quickSyncMs', quickSyncMs, { min: 0, max: 100 });

@@ -9,6 +9,7 @@ import type { ConnectionOptions, TlsOptions, TLSSocket } from 'node:tls';
 
 import type { Refusals } from '../contract.js';
 import { RuntimeError } from '../errors.js';
+import { requireOptions } from '../options.js';
 
 /** Made by `sharedSecret` or `mutualTls`. */
 export interface Security {
@@ -100,7 +101,9 @@ export interface MutualTlsOptions {
  * certificates are compared with anything, so the authority must sign for this purpose alone.
  * @throws RuntimeError RUNTIME_OPTION_INVALID
  */
-export function mutualTls({ certificate, key, authority }: MutualTlsOptions): Security {
+export function mutualTls(options: MutualTlsOptions): Security {
+  requireOptions('mutualTls', options);
+  const { certificate, key, authority } = options;
   const own = { ...VERSION, cert: certificate, key, ca: authority };
   try {
     const secureContext = createSecureContext(own);

@@ -25,6 +25,7 @@ import type { RefusalCounts } from './refusals.js';
 import { handshakeRefusal } from './security.js';
 
 interface HalfOpen {
+  readonly key: string;
   /** Of the peer, for messages to people. */
   readonly name: string;
   readonly host: string | undefined;
@@ -41,6 +42,11 @@ const NODE_BACKLOG = 511;
 
 function nameOf({ remoteAddress, remotePort }: Socket): string | undefined {
   return remoteAddress === undefined ? undefined : `${remoteAddress}:${remotePort ?? 0}`;
+}
+
+/** TLS leaves it as it is. One port of a peer can connect to each address of this machine. */
+function keyOf({ localAddress }: Socket, name: string): string {
+  return `${name} ${localAddress ?? ''}`;
 }
 
 /** Node tells of a socket's folder that is missing as of one that is forbidden. */
@@ -68,9 +74,9 @@ export class SocketListener implements Listener {
   readonly refusals: RefusalCounts = noRefusals();
   readonly #options: ResolvedOptions;
   readonly #server: Server;
-  /** By the name of the peer, which TLS leaves as it is; the oldest first. */
+  /** By their keys, the oldest first. */
   readonly #halfOpen = new Map<string, HalfOpen>();
-  readonly #names = new WeakMap<Duplex, string>();
+  readonly #keys = new WeakMap<Duplex, string>();
   #address = '';
   #open = 0;
   #clients = 0;
@@ -93,7 +99,7 @@ export class SocketListener implements Listener {
     });
     server.on('secureConnection', (socket) => {
       socket.on('error', () => socket.destroy()); // TLS leaves that to us
-      this.#names.set(socket, nameOf(socket) ?? '');
+      this.#keys.set(socket, keyOf(socket, nameOf(socket) ?? ''));
       this.refuse(socket, 'unfinished');
       arrive(socket);
     });
@@ -133,7 +139,7 @@ export class SocketListener implements Listener {
     const halfOpen = this.#find(socket);
     assert(halfOpen !== undefined, 'there is room for the connection');
     clearTimeout(halfOpen.timer);
-    this.#halfOpen.delete(halfOpen.name);
+    this.#halfOpen.delete(halfOpen.key);
     this.#open += 1;
     halfOpen.socket.once('close', () => {
       this.#open -= 1;
@@ -154,16 +160,17 @@ export class SocketListener implements Listener {
   }
 
   #find(socket: Duplex): HalfOpen | undefined {
-    return this.#halfOpen.get(this.#names.get(socket) ?? '');
+    return this.#halfOpen.get(this.#keys.get(socket) ?? '');
   }
 
   #begin(socket: Socket, reason: HalfOpen['reason']): void {
     this.#clients += 1;
     const name = nameOf(socket) ?? `client ${this.#clients}`;
     const timer = setTimeout(() => socket.destroy(), this.#options.handshakeTimeoutMs);
-    const halfOpen: HalfOpen = { name, host: socket.remoteAddress, socket, timer, reason };
-    this.#names.set(socket, name);
-    this.#halfOpen.set(name, halfOpen);
+    const key = keyOf(socket, name);
+    const halfOpen: HalfOpen = { key, name, host: socket.remoteAddress, socket, timer, reason };
+    this.#keys.set(socket, key);
+    this.#halfOpen.set(key, halfOpen);
     socket.on('error', () => undefined); // `close` follows
     socket.once('close', () => {
       clearTimeout(timer);
@@ -177,8 +184,8 @@ export class SocketListener implements Listener {
 
   /** Counts a connection that is over and was not admitted. */
   #drop(halfOpen: HalfOpen): void {
-    if (this.#halfOpen.get(halfOpen.name) !== halfOpen) return;
-    this.#halfOpen.delete(halfOpen.name);
+    if (this.#halfOpen.get(halfOpen.key) !== halfOpen) return;
+    this.#halfOpen.delete(halfOpen.key);
     if (halfOpen.reason !== undefined) this.refusals[halfOpen.reason] += 1;
   }
 }

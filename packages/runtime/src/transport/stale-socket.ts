@@ -29,7 +29,7 @@ async function isStale(path: string): Promise<boolean> {
  */
 export async function removeStaleSocket(path: string): Promise<void> {
   if (!await isStale(path)) return;
-  const lock = new ProcessLock(absolute(`${path}.lock`), nodeFiles, nodeProcesses);
+  const lock = new ProcessLock(absolute(`${path}.ganglion-lock`), nodeFiles, nodeProcesses);
   try {
     if (await lock.take() === undefined && await isStale(path)) await unlink(path);
   } catch {

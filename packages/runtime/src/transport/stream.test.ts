@@ -261,7 +261,7 @@ describe('unixTransport', () => {
 
   it('leaves a socket that another process replaces', async () => {
     const path = staleSocket();
-    writeFileSync(`${path}.lock`, `${process.ppid}\n`);
+    writeFileSync(`${path}.ganglion-lock`, `${process.ppid}\n`);
     await expect(unixTransport().listen(`unix:${path}`, observer)).rejects.toThrow(/in use/);
   });
 
@@ -273,7 +273,7 @@ describe('unixTransport', () => {
     connection.close();
     await client.closed;
     await listener.close();
-    expect([existsSync(path), existsSync(`${path}.lock`)]).toEqual([false, false]);
+    expect([existsSync(path), existsSync(`${path}.ganglion-lock`)]).toEqual([false, false]);
   });
 
   it('RUNTIME_TRANSPORT_ADDRESS: says that a folder is missing, not forbidden', async () => {

@@ -57,6 +57,8 @@ class WsConnection implements Connection {
   readonly #written = (): void => void (this.#waiting -= 1);
   #isClosing = false;
   #error: Error | undefined;
+  /** Of the socket or of TLS, which ws keeps to itself. */
+  #streamError: Error | undefined;
 
   constructor(
     socket: TellingSocket,
@@ -92,7 +94,10 @@ class WsConnection implements Connection {
     // Around the listener of ws, which tells of all messages of a read.
     let sinceMs = 0;
     this.#stream()?.prependListener('data', () => void (sinceMs = performance.now()))
-      .on('data', () => endTurnIfLong(this.#socket, sinceMs));
+      .on('data', () => endTurnIfLong(this.#socket, sinceMs))
+      .on('error', (error) => void (this.#streamError ??= error))
+      // A peer that ends its half without a close has begun none, and may never read the rest.
+      .once('end', () => this.#expire());
     this.#socket.on('close', (code: number) => handler.onClose(this.#cause(code)));
   }
 
@@ -116,8 +121,6 @@ class WsConnection implements Connection {
     if (this.#isClosing) return;
     this.#isClosing = true;
     if (this.#socket.readyState === WebSocket.CLOSED) return;
-    // A peer that has ended its half without a close has begun none.
-    if (this.#socket.readyState === WebSocket.CLOSING) this.#expire();
     this.#socket.close(CLOSE.normal);
   }
 
@@ -126,15 +129,16 @@ class WsConnection implements Connection {
    * and hold up the thread for seconds.
    */
   #expire(): void {
-    const expire = (): void => void this.#stream()?.destroy(connectionClosed(this.remote));
-    const timer = setTimeout(expire, this.#options.closeTimeoutMs);
+    const { closeTimeoutMs } = this.#options;
+    const why = `no close within ${closeTimeoutMs} ms`;
+    const timer = setTimeout(() => this.#stream()?.destroy(new Error(why)), closeTimeoutMs);
     this.#socket.once('close', () => clearTimeout(timer));
   }
 
   #cause(code: number): Error | undefined {
     if (this.#isClosing) return undefined;
-    const error = this.#error;
-    if (error instanceof RuntimeError) return error;
+    if (this.#error instanceof RuntimeError) return this.#error;
+    const error = this.#error ?? this.#streamError;
     if (errorCode(error) === 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH') {
       return frameArrivedTooLarge(this.remote, this.#options.frameBytesMax);
     }
@@ -164,8 +168,8 @@ export function listen(
     listener.refuse(request.socket, 'protocol');
     response.writeHead(426, { connection: 'close' }).end();
   });
-  http.on('clientError', (_error, socket) => {
-    listener.refuse(socket, 'protocol');
+  http.on('clientError', (error, socket) => {
+    if (errorCode(error).startsWith('HPE_')) listener.refuse(socket, 'protocol');
     socket.destroy();
   });
   const upgrade = new WebSocketServer({

@@ -146,7 +146,7 @@ describe('wsTransport against peers that misbehave', () => {
     end(stranger);
     await server.closed;
     const errors = destroy.mock.calls.flat();
-    expect(errors).toContainEqual(expect.objectContaining({ code: 'RUNTIME_CONNECTION_CLOSED' }));
+    expect(errors).toContainEqual(new Error('no close within 20 ms'));
   });
 
   it('ends in time a peer that has ended its half without a close and does not read', async () => {
@@ -159,10 +159,17 @@ describe('wsTransport against peers that misbehave', () => {
     // More than the system's buffers take, or our own end would go through.
     while (connection.bufferedBytes < 2 ** 24) connection.send(new Uint8Array(2 ** 16));
     socket.end();
-    await vi.waitFor(() => expect(() => connection.send(new Uint8Array(1)))
-      .toThrow(expect.objectContaining({ code: 'RUNTIME_CONNECTION_CLOSED' })), 5_000);
-    connection.close();
-    await expect(server.closed).resolves.toBe(undefined);
+    expect((await server.closed)?.message).toMatch(/was lost: no close within 20 ms$/);
+    expect(() => connection.send(new Uint8Array(1)))
+      .toThrow(expect.objectContaining({ code: 'RUNTIME_CONNECTION_CLOSED' }));
+  });
+
+  it('counts a reset before the first byte as unfinished', async () => {
+    const { listener } = await wsListening();
+    const socket = connectSocket(Number(new URL(listener.address).port), '127.0.0.1');
+    await once(socket, 'connect');
+    socket.resetAndDestroy();
+    await expect.poll(() => listener.refusals).toMatchObject({ unfinished: 1, protocol: 0 });
   });
 
   it('bounds the frames that wait, of which each takes far more than its bytes', async () => {

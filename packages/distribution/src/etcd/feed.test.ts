@@ -145,11 +145,12 @@ it('CONSENSUS-2: reads all keys again after a compaction or a missing change', a
   expect([wires.length, view.history.length]).toEqual([3, 3]);
 });
 
-it('leaves an endpoint that refuses to be watched', async () => {
+it('leaves an endpoint that refuses to be watched, the second time', async () => {
   const { gateway, tick, wires } = await following(() => [group(0, 5)]);
   await (await tick()).write({ canceled: true, cancel_reason: 'permission denied' });
+  expect(gateway.left).toBe(0);
   await (await tick()).write(undefined);
-  expect([gateway.left, wires.length]).toEqual([2, 2]);
+  expect([gateway.left, wires.length]).toEqual([1, 2]);
 });
 
 it('fails when the group is gone', async () => {

@@ -52,6 +52,8 @@ export class Feed {
   #isBehind = false;
   /** Whether another connection follows at once. */
   #isReplaced = false;
+  /** Whether the last message was a refusal. */
+  #isRefused = false;
   #lastMs = 0;
   #isClosed = false;
 
@@ -131,10 +133,14 @@ export class Feed {
     if (this.#isClosed) stream?.close();
     for await (const message of stream?.messages ?? []) {
       if (this.#isClosed) break;
-      if (!this.#take(message as Watched)) {
-        if (!this.#isBehind) gateway.leave(gateway.endpoint);
-        break;
-      }
+      const wasRefused = this.#isRefused;
+      const hasMore = this.#take(message as Watched);
+      this.#isRefused = !hasMore && !this.#isBehind;
+      if (hasMore) continue;
+      if (this.#isRefused && wasRefused) gateway.leave(gateway.endpoint);
+      // The token may have expired, which is no fault of this endpoint: a call gets another.
+      else if (this.#isRefused) await groupRevisionSince(gateway, prefix, view);
+      break;
     }
     stream?.close();
     this.#stream = undefined;

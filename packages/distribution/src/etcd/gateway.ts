@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { Agent as HttpAgent, request as requestHttp } from 'node:http';
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
-import type { Timers } from '@ganglion/runtime/contract';
+import type { Clock, Timers } from '@ganglion/runtime/contract';
 import type { EtcdTls } from './options.js';
 
 /** How a call ended. */
@@ -47,7 +47,13 @@ export interface GatewayOptions {
   readonly user?: string;
   readonly password?: string;
   readonly requestMs: number;
+  readonly clock: Clock;
   readonly timers: Timers;
+}
+
+interface Failure {
+  readonly code?: unknown;
+  readonly message?: unknown;
 }
 
 /** What calls etcd. */
@@ -94,8 +100,9 @@ function reasonOf(error: unknown): string {
 /** What the first line of an answer says. */
 function answerOf<Body>(line: string, status: number | undefined): Answer<Body> {
   const json = line.startsWith('{') ? JSON.parse(line) as Record<string, unknown> : undefined;
-  const { code, message, error } = json ?? {};
-  // The failure of a renewal has no `code` beside its `error`, and that of a proxy has neither.
+  const { error } = json ?? {};
+  // The failure of a renewal has its `code` within its `error`, and that of a proxy has neither.
+  const { code, message } = (error instanceof Object ? error : json ?? {}) as Failure;
   const isDone = json !== undefined && status === 200 && error === undefined;
   if (isDone) return { kind: 'done', body: json as Body }; // as etcd documents it
   if (code === undefined) {
@@ -110,6 +117,12 @@ function answerOf<Body>(line: string, status: number | undefined): Answer<Body> 
     : { kind: 'lost', reason };
 }
 
+/** The token has expired, or is from before a change of any user or role, or of none to some. */
+function isOutdated(answer: Answer<unknown>): answer is Answer<unknown> & { kind: 'refused' } {
+  return answer.kind === 'refused' &&
+    (answer.code === UNAUTHENTICATED || /auth store is old|user name is empty/.test(answer.reason));
+}
+
 /** See the file's header. */
 export class Gateway {
   readonly #options: GatewayOptions;
@@ -117,8 +130,9 @@ export class Gateway {
   readonly #https: HttpsAgent;
   readonly #open = new Set<ClientRequest>();
   #at = 0;
-  /** Empty where etcd wants none; undefined before it is known. */
-  #token: string | undefined;
+  /** Shared by all calls, and kept a while if refused: each costs etcd the hash of a password. */
+  #login: Promise<Answer<string>> | undefined;
+  #loginEndMs = 0;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
@@ -165,15 +179,15 @@ export class Gateway {
 
   /** Calls a method of etcd, which takes effect once at most. */
   async call<Body>(path: string, body: object): Promise<Answer<Body>> {
-    const wasKnown = this.#token !== undefined;
-    const login = await this.login();
-    if (login.kind !== 'done') return login;
-    const answer = await this.ask<Body>('POST', path, body, login.body);
-    const isOutdated = answer.kind === 'refused' && wasKnown && this.#options.user !== undefined
-      && (answer.code === UNAUTHENTICATED || answer.code === INVALID_ARGUMENT);
-    if (!isOutdated) return answer;
-    this.#token = undefined;
-    return this.call(path, body);
+    for (let isLast = false; ; isLast = true) {
+      const login = this.login();
+      const token = await login;
+      if (token.kind !== 'done') return token;
+      const answer = await this.ask<Body>('POST', path, body, token.body);
+      if (this.#options.user === undefined || !isOutdated(answer)) return answer;
+      if (this.#login === login) this.#login = undefined;
+      if (isLast) return { kind: 'lost', reason: answer.reason };
+    }
   }
 
   /** Begins a call whose answer goes on. */
@@ -202,17 +216,17 @@ export class Gateway {
   }
 
   /** The token for calls; empty where etcd wants none. */
-  async login(): Promise<Answer<string>> {
-    const { user, password } = this.#options;
-    if (this.#token === undefined) {
-      const path = '/v3/auth/authenticate';
-      const credentials = { name: user ?? '', password: password ?? '' };
-      const answer = await this.ask<{ token: string }>('POST', path, credentials);
-      const isOpen = answer.kind === 'refused' && answer.code === FAILED_PRECONDITION;
-      if (answer.kind !== 'done' && !isOpen) return answer;
-      this.#token = answer.kind === 'done' ? answer.body.token : '';
-    }
-    return { kind: 'done', body: this.#token };
+  login(): Promise<Answer<string>> {
+    const { clock, requestMs } = this.#options;
+    if (this.#login !== undefined && clock.monotonicMs() < this.#loginEndMs) return this.#login;
+    const login = this.#authenticate().then((answer) => {
+      const keptMs = { done: Infinity, refused: requestMs, lost: 0 }[answer.kind];
+      if (this.#login === login) this.#loginEndMs = clock.monotonicMs() + keptMs;
+      return answer;
+    });
+    this.#login = login;
+    this.#loginEndMs = Infinity;
+    return login;
   }
 
   /** Ends every call. */
@@ -224,8 +238,18 @@ export class Gateway {
 
   /** Goes on to the next endpoint, and logs in anew: a login may be what was wrong. */
   leave(endpoint: string): void {
-    if (this.#options.user !== undefined) this.#token = undefined;
-    if (endpoint === this.endpoint) this.#at = (this.#at + 1) % this.#options.endpoints.length;
+    if (endpoint !== this.endpoint) return;
+    if (this.#options.user !== undefined) this.#login = undefined;
+    this.#at = (this.#at + 1) % this.#options.endpoints.length;
+  }
+
+  async #authenticate(): Promise<Answer<string>> {
+    const { user: name = '', password = '' } = this.#options;
+    const answer =
+      await this.ask<{ token: string }>('POST', '/v3/auth/authenticate', { name, password });
+    if (answer.kind === 'done') return { kind: 'done', body: answer.body.token };
+    const isOpen = answer.kind === 'refused' && answer.code === FAILED_PRECONDITION;
+    return isOpen ? { kind: 'done', body: '' } : answer;
   }
 
   #request(

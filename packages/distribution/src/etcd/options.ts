@@ -1,3 +1,4 @@
+import { createSecureContext } from 'node:tls';
 import { withoutLogin } from '@ganglion/runtime';
 import type { Clock, Timers } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
@@ -112,6 +113,28 @@ function requireEndpoint(endpoint: string): void {
   throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
 }
 
+/** Shows no value; etcd would quote one that is no text. */
+function requireLogin({ user, password }: EtcdOptions): void {
+  const given = [user, password].filter((part) => part !== undefined);
+  if (given.length === 1) {
+    const message = 'user and password go together, and one of them is missing';
+    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
+  }
+  if (given.every((part) => typeof part === 'string')) return;
+  throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'user and password must be texts');
+}
+
+function requireTls(tls: EtcdTls): void {
+  refuseUnknownKeys('tls', tls, ['ca', 'cert', 'key']);
+  try {
+    createSecureContext(tls);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw new DistributionError('DISTRIBUTION_OPTION_INVALID',
+      `tls has no PEM texts that fit together: ${code}`);
+  }
+}
+
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveEtcdOptions(options: EtcdOptions): ResolvedEtcdOptions {
   refuseUnknownKeys('etcd', options, [...PARTS, ...Object.keys(etcdDefaults)]);
@@ -123,10 +146,8 @@ export function resolveEtcdOptions(options: EtcdOptions): ResolvedEtcdOptions {
   requireInteger('endpoints.length', endpoints.length, { min: 1, max: 64 });
   for (const endpoint of endpoints) requireEndpoint(endpoint);
   requireText('prefix', resolved.prefix, 1_024);
-  if ((resolved.user === undefined) !== (resolved.password === undefined)) {
-    const message = 'user and password go together, and one of them is missing';
-    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
-  }
+  requireLogin(resolved);
+  if (resolved.tls !== undefined) requireTls(resolved.tls);
   requireInteger('retryMs', retryMs, { min: 1, max: 60_000 });
   requireInteger('requestMs', resolved.requestMs, { min: 1, max: 600_000 });
   // It is renewed three times in its length, with an attempt to spare.

@@ -6,6 +6,7 @@ import { virtualTime } from '@ganglion/runtime/testing';
 import { afterEach, expect, it } from 'vitest';
 import { etcd as start } from './etcd-consensus.js';
 import { Gateway } from './gateway.js';
+import type { GatewayOptions } from './gateway.js';
 import { base64, GROUP, keyOf, memberKey } from './group-keys.js';
 import { requireEtcd } from './server.js';
 
@@ -48,8 +49,9 @@ async function answering(answers: Record<string, readonly [number, string]>): Pr
   });
 }
 
-function gatewayTo(endpoints: readonly string[]): Gateway {
-  const gateway = new Gateway({ endpoints, requestMs: 5_000, timers });
+function gatewayTo(endpoints: readonly string[], more: Partial<GatewayOptions> = {}): Gateway {
+  const { clock } = virtualTime();
+  const gateway = new Gateway({ endpoints, requestMs: 5_000, clock, timers, ...more });
   cleanups.push(() => gateway.close());
   return gateway;
 }
@@ -121,13 +123,39 @@ it.each<[string, readonly [number, string], string]>([
   });
 });
 
-it.each<[string, number, string]>([
+it.each<[string, number, string, string?]>([
   ['a renewal without a leader', 503, '{"error":{"grpc_code":14,"message":"no leader"}}'],
-  ['a renewal that fails after its header', 200, '{"error":{"code":14,"message":"no leader"}}'],
+  ['a renewal that fails after its header', 200, '{"error":{"code":14,"message":"no leader"}}',
+    'no leader'],
   ['a proxy that has no etcd behind it', 502, '{"message":"no upstream"}'],
-])('a call is lost, not done: %s', async (_name, status, text) => {
+])('a call is lost, not done: %s', async (_name, status, text, reason) => {
   const path = '/v3/lease/keepalive';
   const endpoint = await answering({ [login]: isOpen, [path]: [status, text] });
   expect(await gatewayTo([endpoint]).call(path, {}))
-    .toEqual({ kind: 'lost', reason: `it answers ${status} ${text}` });
+    .toEqual({ kind: 'lost', reason: reason ?? `it answers ${status} ${text}` });
+});
+
+it('calls share a login, and one that is refused is not tried again at once', async () => {
+  const { clock, run } = virtualTime();
+  let logins = 0;
+  const endpoint = await serve((_, response) => {
+    logins += 1;
+    response.writeHead(400).end('{"code":3,"message":"authentication failed"}');
+  });
+  const gateway = gatewayTo([endpoint], { clock, user: 'ada', password: 'old' });
+  for (const [pauseMs, expected] of [[0, 1], [4_999, 1], [1, 2]] as const) {
+    await run(pauseMs);
+    await Promise.all([gateway.call('/a', {}), gateway.call('/b', {})]);
+    expect(logins).toBe(expected);
+  }
+});
+
+it.each([
+  '{"error":{"code":16,"message":"invalid auth token"}}',
+  '{"code":3,"message":"revision of auth store is old"}',
+])('an outdated token is no final refusal, and no fault of the endpoint: %s', async (text) => {
+  const endpoint = await answering({ [login]: [200, '{"token":"t"}'], '/a': [400, text] });
+  const gateway = gatewayTo([endpoint, await silence()], { user: 'ada', password: 'x' });
+  expect((await gateway.call('/a', {})).kind).toBe('lost');
+  expect(gateway.endpoint).toBe(endpoint);
 });

@@ -1,6 +1,6 @@
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
-import type { Answer, Caller } from './gateway.js';
+import type { Answer } from './gateway.js';
 import { Session } from './session.js';
 
 const LEASE_MS = 3_000;
@@ -9,10 +9,13 @@ const LEASE_MS = 3_000;
 function session(delayMs: number) {
   const { clock, timers, run } = virtualTime();
   const etcd = { isLost: false, isExpired: false, asked: [] as (readonly [string, object])[] };
-  const gateway: Caller = {
+  const silent = new Set<string>();
+  const gateway = {
+    endpoint: '0',
+    leave: (endpoint: string): void => void (gateway.endpoint = `${Number(endpoint) + 1}`),
     call: async <Body>(path: string, body: object): Promise<Answer<Body>> => {
       etcd.asked.push([path, body]);
-      await timers.sleep(delayMs);
+      await timers.sleep(silent.has(gateway.endpoint) ? 2 * LEASE_MS : delayMs);
       if (etcd.isLost) return { kind: 'lost', reason: 'x' };
       const kept = { result: etcd.isExpired ? {} : { TTL: '5' } };
       return { kind: 'done', body: { ID: `${etcd.asked.length}`, ...kept } as Body };
@@ -27,7 +30,7 @@ function session(delayMs: number) {
       await run(100);
     }
   };
-  return { etcd, made, pass };
+  return { etcd, silent, made, pass };
 }
 
 it('CLUSTER-C6: is valid from the question on, for less than etcd keeps it', async () => {
@@ -60,4 +63,14 @@ it('CONSENSUS-4: a grant that etcd has ended is never valid again', async () => 
   expect([first?.isValid, made.grant?.isValid]).toEqual([false, true]);
   expect(made.grant?.id).not.toBe(first?.id);
   expect(made.boot).toBe(first?.id);
+});
+
+it('SESSION-1: stays valid while two endpoints are silent, and when they answer', async () => {
+  const { silent, made, pass } = session(0);
+  await pass(100);
+  silent.add('0').add('1');
+  for (let passedMs = 0; passedMs < 4 * LEASE_MS; passedMs += 100) {
+    await pass(100);
+    expect(made.grant?.isValid, `after ${passedMs} ms`).toBe(true);
+  }
 });

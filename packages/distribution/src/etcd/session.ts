@@ -3,13 +3,17 @@
  *
  * CLUSTER-C6: a grant is valid for `leaseMs` from the moment at which it was last asked for; etcd
  * keeps it one and a half times as long from the moment at which it answered.
+ * SESSION-1: a renewal that is late goes to the next endpoint as well, so that a lease outlasts the
+ *   silence of etcd's leader and of a member that waits for it.
  */
 import type { Clock } from '@ganglion/runtime/contract';
-import type { Caller } from './gateway.js';
+import type { Gateway } from './gateway.js';
 
 /** Renewals in the length of a lease, and what etcd adds to that length. */
 const RENEWALS = 3;
 const EXPIRY = 1.5;
+/** A renewal is late after this share of a lease: four fit into what is left of it. */
+const LATE = 1 / 6;
 
 /** One etcd lease. Once it is over it is never valid again; another takes its place. */
 export class Grant {
@@ -31,12 +35,16 @@ export class Grant {
   }
 
   extend(untilMs: number): void {
-    this.#validUntilMs = untilMs;
+    this.#validUntilMs = Math.max(this.#validUntilMs, untilMs);
+  }
+
+  end(): void {
+    this.#validUntilMs = 0;
   }
 }
 
 export interface SessionOptions {
-  readonly gateway: Caller;
+  readonly gateway: Pick<Gateway, 'call' | 'endpoint' | 'leave'>;
   readonly clock: Clock;
   readonly leaseMs: number;
   /** A grant is new, or renewed. */
@@ -51,7 +59,8 @@ export class Session {
   #grant: Grant | undefined;
   #boot: string | undefined;
   #renewedMs = 0;
-  #isBusy = false;
+  /** The latest request, until it has ended. */
+  #request: { readonly endpoint: string; readonly sinceMs: number } | undefined;
 
   constructor(options: SessionOptions) {
     this.#options = options;
@@ -68,14 +77,19 @@ export class Session {
 
   /** Renews the grant, or asks for one, if it is time. */
   tick(): void {
-    const { clock, leaseMs } = this.#options;
-    const isDue = clock.monotonicMs() >= this.#renewedMs + leaseMs / RENEWALS;
-    if (!this.#isBusy && (this.#grant === undefined || isDue)) void this.#renew();
+    const { gateway, clock, leaseMs } = this.#options;
+    const nowMs = clock.monotonicMs();
+    if (this.#grant !== undefined && nowMs < this.#renewedMs + leaseMs / RENEWALS) return;
+    if (this.#request !== undefined) {
+      if (this.#grant === undefined || nowMs < this.#request.sinceMs + leaseMs * LATE) return;
+      gateway.leave(this.#request.endpoint);
+    }
+    void this.#renew(nowMs);
   }
 
   /** The grant is over, as etcd said, or is left to expire. */
   lose(grant: Grant): void {
-    grant.extend(0);
+    grant.end();
     if (this.#grant === grant) this.#grant = undefined;
   }
 
@@ -87,15 +101,14 @@ export class Session {
     await this.#options.gateway.call('/v3/lease/revoke', { ID: grant.id });
   }
 
-  async #renew(): Promise<void> {
-    const { clock, leaseMs } = this.#options;
-    const nowMs = clock.monotonicMs();
-    this.#isBusy = true;
+  async #renew(nowMs: number): Promise<void> {
+    const { gateway, leaseMs } = this.#options;
+    const request = this.#request = { endpoint: gateway.endpoint, sinceMs: nowMs };
     const isRenewed = await (this.#grant === undefined
       ? this.#ask(nowMs + leaseMs)
       : this.#keep(this.#grant, nowMs + leaseMs));
-    this.#isBusy = false;
-    if (isRenewed) this.#renewedMs = nowMs;
+    if (this.#request === request) this.#request = undefined;
+    if (isRenewed) this.#renewedMs = Math.max(this.#renewedMs, nowMs);
   }
 
   async #ask(untilMs: number): Promise<boolean> {

@@ -73,6 +73,7 @@ test('what is wrong with a line is one sentence', LONG, async () => {
     [['--id', 'a', '--config=broken.json'], '--config broken.json cannot be read'],
     [['--id', 'a', '--listen=7420'], 'listen is 7420, it must begin with one of tcp:, unix:, ws:'],
     [['--id', 'a', '--found', '--listen=tcp://x'], 'tcp://x'],
+    [['broken.json', '--id', 'a'], 'broken.json cannot be loaded'],
     [[GUESTBOOK, '--id', 'a', '--listen', listen],
       'exports no function start(system, id)'],
   ]) {

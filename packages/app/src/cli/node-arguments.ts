@@ -40,7 +40,8 @@ export const NODE_HELP: string = `\
 ${PARTS_HELP}
   --folder FOLDER   what this node keeps over restarts (default: nodes/ID)
   --workers N       worker threads, 1 to ${WORKERS_MAX} (default: one for each CPU)
-  --config FILE     JSON with any of these by name; the line comes before it
+  --config FILE     JSON with any of these by name; the line comes before it,
+                    and its paths begin at its own folder
   --help            this text`;
 
 const OPTIONS = {
@@ -59,6 +60,13 @@ const OPTIONS = {
   config: { type: 'string' },
   help: { type: 'boolean' },
 } as const;
+
+/** A file means the same folder wherever the node is started: an empty one might found anew. */
+function beside(file: string, name: string, value: string): string {
+  const absolute = (path: string): string => path && resolve(dirname(file), path);
+  if (name === 'tls') return value.split(',').map(absolute).join(',');
+  return ['folder', 'secret-file', 'seed-file'].includes(name) ? absolute(value) : value;
+}
 
 /** Reads a file as if its fields had been on the line. */
 function linesOf(file: string): readonly string[] {
@@ -80,7 +88,7 @@ function linesOf(file: string): readonly string[] {
     if (parts.some((part) => typeof part === 'object')) {
       throw usage(`--config ${file}: ${name} must be a text, a number or a list of them`);
     }
-    return parts.length === 0 ? [] : [`--${name}=${parts.join(',')}`];
+    return parts.length === 0 ? [] : [`--${name}=${beside(file, name, parts.join(','))}`];
   });
 }
 

@@ -3,9 +3,11 @@ import { pathToFileURL } from 'node:url';
 
 import { describeEvent } from '@ganglion/actors';
 import type { ActorSystem, SystemEvent } from '@ganglion/actors';
+import { nodeClock } from '@ganglion/runtime';
 
 import { AppError, textOf } from '../errors.js';
 import { createNode } from '../node/node.js';
+import { interruptListener } from './interrupts.js';
 import type { NodeArguments } from './node-arguments.js';
 import { ExitStatus } from './status.js';
 import type { Terminal } from './terminal.js';
@@ -17,7 +19,9 @@ const TOO_FEW = 'it takes three nodes to survive the loss of any one';
 type Start = (system: ActorSystem, id: string) => unknown;
 
 async function startOf(script: string): Promise<Start> {
-  const { start } = (await import(pathToFileURL(script).href)) as { readonly start?: unknown };
+  const { start } = await import(pathToFileURL(script).href).catch((cause: unknown) => {
+    throw new AppError('APP_USAGE', `${script} cannot be loaded: ${textOf(cause)}`, { cause });
+  }) as { readonly start?: unknown };
   if (typeof start === 'function') return start as Start;
   throw new AppError('APP_USAGE', `${script} exports no function start(system, id)`);
 }
@@ -39,12 +43,7 @@ function tell(terminal: Terminal, event: SystemEvent): void {
 function interrupted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     signal.addEventListener('abort', () => resolve());
-    let isSecond = false;
-    const interrupt = (): void => {
-      if (isSecond) process.exit(ExitStatus.interrupted);
-      isSecond = true;
-      resolve();
-    };
+    const interrupt = interruptListener(nodeClock(), resolve);
     process.on('SIGINT', interrupt);
     process.on('SIGTERM', interrupt);
   });

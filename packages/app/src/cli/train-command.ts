@@ -6,6 +6,7 @@ import { AppError } from '../errors.js';
 import type { TrainOptions } from '../trainer/options.js';
 import { train } from '../trainer/train.js';
 import type { TrainResult } from '../trainer/train.js';
+import { interruptListener } from './interrupts.js';
 import { ExitStatus } from './status.js';
 import { Terminal } from './terminal.js';
 import type { TextOutput } from './terminal.js';
@@ -33,10 +34,7 @@ export async function trainOnTerminal(
   terminal: Terminal,
 ): Promise<TrainResult> {
   const interrupt = new AbortController();
-  const onInterrupt = (): void => {
-    if (interrupt.signal.aborted) process.exit(ExitStatus.interrupted);
-    interrupt.abort();
-  };
+  const onInterrupt = interruptListener(nodeClock(), () => interrupt.abort());
   const { observer = terminal } = options;
   const onEvent = (event: RunEvent): void => {
     // Until then there is nothing to keep, and `kill` ends the process as it ends any.
@@ -63,9 +61,12 @@ export async function trainOnTerminal(
   }
 }
 
-/** Whoever read the output has left, as `head` does: the run goes on, its folder has it all. */
-function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
-  if (error.code !== 'EPIPE') throw error;
+/** The reader may leave, as `head` does, or a disk fill up: the work goes on without its output. */
+function outliveOutput(name: string, errors: TextOutput): void {
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  process.stdout.once('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') errors.write(`${name}: output is lost: ${sentenceOf(error)}\n`);
+  });
 }
 
 /**
@@ -78,7 +79,7 @@ export async function runCommand(
   output: TextOutput = process.stdout,
   errors: TextOutput = process.stderr,
 ): Promise<void> {
-  if (output === process.stdout) process.stdout.on('error', ignoreClosedPipe);
+  if (output === process.stdout) outliveOutput(name, errors);
   try {
     await command(new Terminal(output, nodeClock()));
   } catch (error) {

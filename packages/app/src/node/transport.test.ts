@@ -127,3 +127,10 @@ it('a configuration may begin with a byte order mark, and an empty list is none'
   expect(parseNodeArguments(['node', '--config', file]).options)
     .toMatchObject({ id: 'a', seeds: [], bootstrap: true });
 });
+
+it('the paths of a configuration begin at its folder', () => {
+  const file = join(folder, 'node.json');
+  writeFileSync(file, JSON.stringify({ id: 'a', folder: 'data', 'secret-file': 'secret' }));
+  expect(parseNodeArguments(['node', '--config', file]).options)
+    .toMatchObject({ folder: join(folder, 'data'), secretFile: join(folder, 'secret') });
+});

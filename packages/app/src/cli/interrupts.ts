@@ -1,0 +1,17 @@
+import type { Clock } from '@ganglion/runtime/contract';
+
+import { ExitStatus } from './status.js';
+
+/** A terminal signals all its processes, and npm passes on what it gets: one key, two signals. */
+const ECHO_MS = 100;
+
+/** A listener for Ctrl-C and `kill`: the first calls `windUp`, the second ends the process. */
+export function interruptListener(clock: Clock, windUp: () => void): () => void {
+  let firstMs: number | undefined;
+  return () => {
+    if (firstMs === undefined) {
+      windUp();
+      firstMs = clock.monotonicMs();
+    } else if (clock.monotonicMs() - firstMs >= ECHO_MS) process.exit(ExitStatus.interrupted);
+  };
+}

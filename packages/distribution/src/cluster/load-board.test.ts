@@ -27,3 +27,12 @@ it('each report is passed on a limited number of times, and so many in a message
   const sizes = Array.from({ length: 4 }, () => board.take(2, 0).length);
   expect(sizes).toEqual([REPORTS_MAX, REPORTS_MAX, 6, 0]);
 });
+
+it('members take turns where more reports come than can go', () => {
+  const board = new LoadBoard();
+  const passedOn = [1, 2, 3].flatMap((round) => {
+    for (let n = 0; n < 3 * REPORTS_MAX; n += 1) board.put(report(`n${n}`, round), round);
+    return board.take(1, round).map(({ id }) => id);
+  });
+  expect(new Set(passedOn).size).toBe(3 * REPORTS_MAX);
+});

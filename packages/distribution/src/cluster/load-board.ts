@@ -11,6 +11,8 @@ interface Entry {
   /** Monotonic, of this node. */
   readonly measuredMs: number;
   sent: number;
+  /** When any report of its member was last passed on. */
+  sentMs: number;
 }
 
 /** A report and when it was measured by this node's monotonic clock. */
@@ -22,9 +24,9 @@ export class LoadBoard {
 
   /** @returns whether it is news */
   put(report: LoadReport, nowMs: number): boolean {
-    const known = this.#entries.get(report.id)?.report;
+    const { report: known, sentMs = 0 } = this.#entries.get(report.id) ?? {};
     if (known?.boot === report.boot && known.sequence >= report.sequence) return false;
-    this.#entries.set(report.id, { report, measuredMs: nowMs - report.ageMs, sent: 0 });
+    this.#entries.set(report.id, { report, measuredMs: nowMs - report.ageMs, sent: 0, sentMs });
     return true;
   }
 
@@ -38,14 +40,18 @@ export class LoadBoard {
     this.#entries.delete(id);
   }
 
-  /** What to tell others now: the reports sent least often, none more than `sentMax` times. */
+  /**
+   * What to tell others now: the reports sent least often, none more than `sentMax` times. Where
+   * more come than can go, members take turns.
+   */
   take(sentMax: number, nowMs: number): readonly LoadReport[] {
     const due = [...this.#entries.values()]
       .filter(({ sent }) => sent < sentMax)
-      .toSorted((a, b) => a.sent - b.sent)
+      .toSorted((a, b) => a.sent - b.sent || a.sentMs - b.sentMs)
       .slice(0, REPORTS_MAX);
     return due.map((entry) => {
       entry.sent += 1;
+      entry.sentMs = nowMs;
       return { ...entry.report, ageMs: nowMs - entry.measuredMs };
     });
   }

@@ -5,6 +5,8 @@ import { SEEDS_MAX } from './discovery.js';
 
 /** From question to question. */
 const INTERVAL_MS = 1_000;
+/** For an answer, until it is asked for again; twice as long for each question that is open. */
+const PATIENCE_MS = 10_000;
 
 /** The addresses that discovery gave last, without this node's own. */
 export class SeedList {
@@ -13,6 +15,7 @@ export class SeedList {
   readonly #clock: Clock;
   #addresses: readonly string[] = [];
   #nextMs = 0;
+  #open = 0;
   #failure = '';
 
   constructor(discovery: Discovery, own: string, clock: Clock) {
@@ -38,7 +41,8 @@ export class SeedList {
   /** Asks again if it is time; what it learnt before stays if there is no answer. */
   async refresh(): Promise<void> {
     if (this.#clock.monotonicMs() < this.#nextMs) return;
-    this.#nextMs = Infinity;
+    this.#nextMs = this.#clock.monotonicMs() + PATIENCE_MS * 2 ** this.#open;
+    this.#open += 1;
     this.#failure ||= ' (no answer yet)';
     try {
       const found = await this.#discovery.find();
@@ -48,6 +52,7 @@ export class SeedList {
     } catch (error) {
       this.#failure = ` (${textOf(error)})`;
     }
+    this.#open -= 1;
     this.#nextMs = this.#clock.monotonicMs() + INTERVAL_MS;
   }
 }

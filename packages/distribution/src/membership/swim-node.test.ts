@@ -180,7 +180,7 @@ describe('removal', () => {
   });
 
   it('members that went are forgotten after a time', () => {
-    const node = nodeOf({ goneMs: 60_000 });
+    const node = nodeOf({ goneMs: 60_000, gossipIntervalMs: 60_000 });
     receive(node, message('b', { kind: 'heartbeat' }));
     node.remove('b', 0);
     node.take();
@@ -193,7 +193,7 @@ describe('removal', () => {
 
 describe('probes', () => {
   it('ask others before they suspect, and the others pass acks on', () => {
-    const node = nodeOf({ heartbeatIntervalMs: 2 ** 30 });
+    const node = nodeOf({ heartbeatIntervalMs: 2 ** 30, gossipIntervalMs: 500 });
     for (const id of ['b', 'c', 'd', 'e', 'f', 'g']) {
       receive(node, message(id, { kind: 'heartbeat' }));
     }
@@ -245,11 +245,23 @@ describe('probes', () => {
 });
 
 describe('heartbeats', () => {
+  it('SWIM-5: a node that wakes blames nobody for its pause, but for a silence after it', () => {
+    const node = nodeOf();
+    for (const nowMs of [0, 200]) {
+      receive(node, message('b', { kind: 'heartbeat' }), nowMs);
+      tick(node, nowMs);
+    }
+    tick(node, 60_000);
+    expect(node.member('b')?.state).toBe('alive');
+    for (const nowMs of [60_200, 60_400]) tick(node, nowMs);
+    expect(node.member('b')?.state).toBe('suspect');
+  });
+
   it.each([
     ['the silence of a member is suspicious', START + 1, 'suspect'],
     ['that of its earlier start is not', 2 * START, 'alive'],
   ])('%s', (_, incarnation, expected) => {
-    const node = nodeOf({ probeIntervalMs: 2 ** 30 });
+    const node = nodeOf({ probeIntervalMs: 2 ** 30, gossipIntervalMs: 5_000 });
     for (let nowMs = 0; nowMs <= 20_000; nowMs += 1_000) {
       receive(node, message('b', { kind: 'heartbeat' }), nowMs);
       tick(node, nowMs);

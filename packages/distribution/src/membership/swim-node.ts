@@ -27,6 +27,8 @@ import { Watcher } from './watcher.js';
  * SWIM-3: nodes that can reach each other come to hold the same facts.
  * SWIM-4: after `removed` about itself a node is silent for good. After `leave` it goes on to
  *   answer and to gossip; `left` about itself says that it was told often enough to stop.
+ * SWIM-5: a pause of this node is no silence of others. Of the time between two calls, no more than
+ *   two gossip intervals count.
  *
  * Times are monotonic milliseconds of this node and never go back. `take` is called after every
  * other method that changes anything, before the next.
@@ -69,6 +71,9 @@ class Swim implements SwimNode {
   readonly #watcher: Watcher;
   readonly #exchange: Exchange;
   #nextGossipMs = 0;
+  /** When it was last called, and how much of the time until then does not count (SWIM-5). */
+  #calledMs = Infinity;
+  #pausedMs = 0;
   /** Whether the others know that the node left. */
   #isDeparted = false;
 
@@ -100,8 +105,9 @@ class Swim implements SwimNode {
     this.#exchange.join(seeds);
   }
 
-  tick(nowMs: number): void {
+  tick(clockMs: number): void {
     this.#requireTaken();
+    const nowMs = this.#advance(clockMs);
     if (this.state === 'removed') return;
     if (this.state === 'alive') {
       this.#roster.expire(nowMs);
@@ -112,8 +118,9 @@ class Swim implements SwimNode {
     this.#gossip(nowMs);
   }
 
-  receive(message: SwimMessage, nowMs: number): void {
+  receive(message: SwimMessage, clockMs: number): void {
     this.#requireTaken();
+    const nowMs = this.#advance(clockMs);
     if (this.state === 'removed' || message.from.id === this.id) return;
     if (!this.#greet(message, nowMs)) return;
     if (message.kind === 'view') {
@@ -124,9 +131,9 @@ class Swim implements SwimNode {
     this.#answer(message, nowMs);
   }
 
-  remove(id: string, nowMs: number): void {
+  remove(id: string, clockMs: number): void {
     this.#requireTaken();
-    this.#roster.remove(id, nowMs);
+    this.#roster.remove(id, this.#advance(clockMs));
   }
 
   leave(): void {
@@ -148,8 +155,20 @@ class Swim implements SwimNode {
     return [...view.members()].map((member) => view.fact(member));
   }
 
-  phi(id: string, nowMs: number): number {
-    return this.#watcher.phi(id, nowMs);
+  phi(id: string, clockMs: number): number {
+    return this.#watcher.phi(id, clockMs - this.#pausedUntil(clockMs));
+  }
+
+  #pausedUntil(clockMs: number): number {
+    const lateMs = this.#calledMs + 2 * this.#roster.options.gossipIntervalMs;
+    return this.#pausedMs + Math.max(0, clockMs - lateMs);
+  }
+
+  /** The time that all parts go by. */
+  #advance(clockMs: number): number {
+    this.#pausedMs = this.#pausedUntil(clockMs);
+    this.#calledMs = clockMs;
+    return clockMs - this.#pausedMs;
   }
 
   /** What was not taken would grow without bound. */

@@ -1,0 +1,17 @@
+import { virtualTime } from '@ganglion/runtime/testing';
+import { expect, it } from 'vitest';
+import { SeedList } from './seed-list.js';
+
+it('asks again, ever more rarely, a discovery that does not answer', async () => {
+  const { clock, run } = virtualTime();
+  const askedMs: number[] = [];
+  const find = async (): Promise<string[]> =>
+    (askedMs.push(clock.monotonicMs()) < 3 ? new Promise(() => undefined) : ['a', 'b']);
+  const list = new SeedList({ name: 'slow', find }, 'a', clock);
+  while (clock.monotonicMs() <= 30_000) {
+    void list.refresh();
+    await run(1_000);
+  }
+  expect(askedMs).toEqual([0, 10_000, 30_000]);
+  expect([list.addresses, list.hasFailed]).toEqual([['b'], false]);
+});

@@ -63,6 +63,7 @@ const call = async (path, body, endpoint = servers.endpoints[0]) => {
 describe.skipIf(isAbsent)('etcd()', () => {
   const subject = {
     joins: true,
+    aborts: true,
     create: () => etcd({
       id: 'a', endpoints: servers.endpoints, founders: ['a'], prefix: newPrefix(), clock, timers,
     }),

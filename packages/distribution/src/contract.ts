@@ -133,6 +133,8 @@ export type MemberChange = { readonly add: string } | { readonly remove: string 
  *   it at once.
  * CONSENSUS-5: after `stop`, `propose`, `read`, `lease` and `changeMembers` reject with
  *   DISTRIBUTION_STOPPED, as do those that wait, and no lease of this node is held.
+ * CONSENSUS-6: where the signal of `lease` is heeded, a call that waits rejects with its reason and
+ *   gives up its place in line. A lease that has come first is not touched.
  */
 export interface Consensus {
   readonly name: string;
@@ -154,9 +156,10 @@ export interface Consensus {
    * Resolves when the lease is held: in the order of the calls on one member, and among members
    * in the order in which the calls reach the group.
    * @param name 1 to 1,024 characters
+   * @param signal ends the wait (CONSENSUS-6); an implementation may ignore it
    * @throws DistributionError DISTRIBUTION_LEASE_QUEUE_FULL if too many wait for this name.
    */
-  lease(name: string): Promise<Lease>;
+  lease(name: string, signal?: AbortSignal): Promise<Lease>;
   members(): readonly string[];
   /**
    * Resolves when the group has decided it. The removal of the last member waits for another one.

@@ -80,8 +80,8 @@ export interface ClusterSeat {
   bufferedBytes(to: string): number;
   /** A node has sent a malformed frame: its connection is closed, and counted. SEAT-1 holds. */
   refuse(from: string): void;
-  /** Resolves when this node holds a lease that the cluster has once (CLUSTER-C6). */
-  lease(name: string): Promise<Lease>;
+  /** Resolves when this node holds a lease that the cluster has once (CLUSTER-C6, CONSENSUS-6). */
+  lease(name: string, signal?: AbortSignal): Promise<Lease>;
   /** Leaves the cluster for good. Rejects if nobody can decide now; that may yet be done later. */
   leave(): Promise<void>;
   close(): Promise<void>;

@@ -3,7 +3,7 @@
  * that it has for each key. What this node refers to (shard-routes.ts) and what it runs
  * (shard-holder.ts) know each other by frames only, as other nodes do.
  */
-import type { Lease } from '@ganglion/distribution/contract';
+import type { Consensus } from '@ganglion/distribution/contract';
 import type { Timers } from '@ganglion/runtime/contract';
 import type { Key } from './border.js';
 import { ClusterWide } from './cluster-wide.js';
@@ -21,7 +21,7 @@ import type { ToldExit } from './told-exit.js';
 
 export type ClusterActorsParts =
   Omit<ShardHolderParts & ShardRoutesParts & ClusterWideParts, 'leases'> & {
-    readonly lease: (name: string) => Promise<Lease>;
+    readonly lease: Consensus['lease'];
   };
 
 /** As long as the cluster's own stop waits for a leave (DEPARTURE-3). */

@@ -4,7 +4,7 @@
  * CLUSTER-NAME-1 (CLUSTER-C6): an actor has a name while its node holds the name's lease for
  *   certain. Who lost that has the name again as soon as it is free.
  * CLUSTER-NAME-2 (CLUSTER-C5): a registration ends: with the name, when another actor turns out to
- *   have it, or after the time of an ask: then nobody can decide.
+ *   have it, or after the time of an ask: then nobody can decide. One that fails leaves the line.
  * CLUSTER-NAME-3: a name is free when its actor has ended for good, its node is gone, or the name
  *   was taken from it.
  */
@@ -84,6 +84,8 @@ class NameClaim implements Tenant {
   readonly #name: string;
   readonly #onOver: () => void;
   #actor: IdWords | undefined;
+  /** Then other nodes may have to be told that the name is free, which takes its lease. */
+  #wasHeld = false;
   #registered: Promise<void> = Promise.resolve();
   #settle: ((error: ActorsError | undefined) => void) | undefined;
 
@@ -141,6 +143,7 @@ class NameClaim implements Tenant {
       this.#end();
       return;
     }
+    this.#wasHeld = true;
     whereabouts.announce(this.#key, this.#actor, epoch, () => this.#end());
     whereabouts.tellAll(this.#key);
     this.#settle?.(undefined);
@@ -156,12 +159,13 @@ class NameClaim implements Tenant {
 
   #end(): void {
     this.#onOver();
-    this.tenancy.release();
+    this.tenancy.resign();
   }
 
   #fail(error: ActorsError): void {
     this.#actor = undefined;
     this.#settle?.(error);
+    if (!this.#wasHeld) this.#end();
   }
 
   #taken(): ActorsError {

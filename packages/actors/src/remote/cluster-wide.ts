@@ -12,7 +12,7 @@ import { SingletonTree } from './singleton-trees.js';
 import type { SingletonTreeParts } from './singleton-trees.js';
 import { Singleton } from './singletons.js';
 import type { SingletonParts } from './singletons.js';
-import { Tenancy } from './tenancy.js';
+import type { Tenancy } from './tenancy.js';
 import type { ToldExit } from './told-exit.js';
 import { Whereabouts } from './whereabouts.js';
 import type { WhereaboutsParts } from './whereabouts.js';
@@ -43,7 +43,7 @@ export class ClusterWide {
     if (!request.isSingleton || this.#tenancies.has(key)) return;
     const image = { behaviour, stateBytes, bytes: request.bytes };
     const singleton = new Singleton({ ...this.#parts, whereabouts: this.#whereabouts }, key, image);
-    this.#keep(key, new Tenancy(this.#parts.leases, key, singleton));
+    this.#keep(key, singleton.tenancy);
   }
 
   /** This node is ready to run a tree. The first plan of a name counts. */

@@ -251,7 +251,20 @@ test('a singleton that finds no block to start in starts when there is one', asy
   for (const other of others) system.exit(other, 'normal');
   await system.settle();
   await system.time.run(2_000);
+  for (const grant of grants) grant({ ...lease, epoch: 2 });
   expect(await settled(system, one.ask.get())).toBe(3);
+});
+
+test('CLUSTER-NAME-2: a registration that fails leaves the line for the lease', async () => {
+  const { link, system } = near();
+  const signals: (AbortSignal | undefined)[] = [];
+  link.lease = (_?: string, signal?: AbortSignal) => new Promise(() => void signals.push(signal));
+  const failure = system.registerInCluster('one', system.spawn(0, Total)).catch(String);
+  await system.settle();
+  expect(signals.map((signal) => signal?.aborted)).toEqual([false]);
+  await system.time.run(6_000);
+  expect(await settled(system, failure)).toMatch('has not decided');
+  expect(signals.map((signal) => signal?.aborted)).toEqual([true]);
 });
 
 test('actors of a node that is gone end, though no heap is free for their mail', async () => {

@@ -151,7 +151,7 @@ export class Exchange {
       ready: this.#ready,
       requests: this.#requests,
       self: this.#peers.self,
-      lease: (name) => this.#parts.seat.lease(name),
+      lease: (name, signal) => this.#parts.seat.lease(name, signal),
       peers: () => this.#peers.all,
       awaited: () => this.#incoming.waiting(),
       watch: (actor) => this.#watches.begin(this.#peers.self, actor),

@@ -77,6 +77,7 @@ export class IncomingMail {
   readonly #bursts: Bursts;
   readonly #buffers = new RunBuffers();
   readonly #queues = new Map<string, Queue>();
+  readonly #waiting = new Map<number, number>();
   readonly #questions = new Map<number, Question>();
   #ticket = 0;
   /** Of the ask in hand. */
@@ -98,12 +99,7 @@ export class IncomingMail {
 
   /** How many messages wait for room, by the `idKey` of their actor. */
   waiting(): ReadonlyMap<number, number> {
-    const counts = new Map<number, number>();
-    for (const { own, frames } of this.#queues.values()) {
-      const key = idKey(own.low, own.high);
-      counts.set(key, (counts.get(key) ?? 0) + frames);
-    }
-    return counts;
+    return this.#waiting;
   }
 
   /**
@@ -125,6 +121,7 @@ export class IncomingMail {
       (attachment) => this.#attachments.hold(attachment), (length) => this.#buffers.take(length));
     queue.runs.push({ reader, bytes, arrivedMs: this.#thread.clock.monotonicMs() });
     queue.frames += frames;
+    this.#count(own, frames);
     queue.bytes += reader.bytes;
     const pauses = multiplesOf(queue, PAUSE);
     if (pauses <= queue.pauses) return;
@@ -139,7 +136,10 @@ export class IncomingMail {
       for (const [key, queue] of this.#queues) {
         const { peer, own, frames } = queue;
         this.#advance(queue);
-        hasPut ||= queue.frames < frames;
+        if (queue.frames < frames) {
+          hasPut = true;
+          this.#count(own, queue.frames - frames);
+        }
         if (queue.pauses > 0 && multiplesOf(queue, RESUME) === 0) {
           queue.pauses = 0;
           peer.send(FrameKind.resume, this.#border.idHere(own));
@@ -148,6 +148,13 @@ export class IncomingMail {
       }
     });
     return hasPut;
+  }
+
+  #count({ low, high }: IdWords, frames: number): void {
+    const key = idKey(low, high);
+    const count = (this.#waiting.get(key) ?? 0) + frames;
+    if (count === 0) this.#waiting.delete(key);
+    else this.#waiting.set(key, count);
   }
 
   #advance(queue: Queue): void {

@@ -6,7 +6,7 @@
  * LEASES-2: a lease that has run out between two looks is lost, even if a late renewal has made it
  *   good again: what ran under it may have been fenced, or not been started.
  */
-import type { Lease } from '@ganglion/distribution/contract';
+import type { Consensus, Lease } from '@ganglion/distribution/contract';
 import type { Timer } from '@ganglion/runtime/contract';
 import { SystemBlock } from '../layouts.js';
 import type { ActorThread } from '../thread.js';
@@ -25,34 +25,36 @@ interface Held {
 /** See the file's header. */
 export class Leases {
   readonly #thread: ActorThread;
-  readonly #lease: (name: string) => Promise<Lease>;
+  readonly #lease: Consensus['lease'];
   readonly #held = new Map<Lease, Held>();
   /** What the workers were told last. */
   #fenceMs = 0;
   #timer: Timer | undefined;
   #isClosed = false;
 
-  constructor(thread: ActorThread, lease: (name: string) => Promise<Lease>) {
+  constructor(thread: ActorThread, lease: Consensus['lease']) {
     this.#thread = thread;
     this.#lease = lease;
   }
 
   /**
-   * Resolves when this node holds the lease; undefined if the system stops before.
+   * Resolves when this node holds the lease; undefined if the system stops before, or the signal
+   * says so.
    * @param lost called at most once, and not after `release`; perhaps before this resolves
    */
-  async take(name: string, lost: () => void): Promise<Lease | undefined> {
-    while (!this.#isClosed) {
+  async take(name: string, lost: () => void, signal?: AbortSignal): Promise<Lease | undefined> {
+    const isWanted = (): boolean => !this.#isClosed && signal?.aborted !== true;
+    while (isWanted()) {
       try {
-        const lease = await this.#lease(name);
-        if (this.#isClosed) this.release(lease);
+        const lease = await this.#lease(name, signal);
+        if (!isWanted()) this.release(lease);
         else {
           this.#admit(lease, { lost, untilMs: Infinity });
           return lease;
         }
       } catch {
         // Nobody can decide now.
-        await this.#thread.timers.sleep(RETRY_MS);
+        if (isWanted()) await this.#thread.timers.sleep(RETRY_MS);
       }
     }
     return undefined;

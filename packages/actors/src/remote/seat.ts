@@ -95,15 +95,15 @@ class MemberSeat implements ClusterSeat {
     this.#links?.refuse(from);
   }
 
-  async lease(name: string): Promise<Lease> {
+  async lease(name: string, signal?: AbortSignal): Promise<Lease> {
     const { consensus } = this.#cluster;
     // A call that has failed stays in line until there is a leader; each one more would too.
     if (consensus.status().leader !== undefined) this.#refusal = undefined;
     if (this.#refusal !== undefined) throw this.#refusal;
     try {
-      return await consensus.lease(`${SERVICE}/${name}`);
+      return await consensus.lease(`${SERVICE}/${name}`, signal);
     } catch (error) {
-      this.#refusal = error;
+      if (signal?.aborted !== true) this.#refusal = error;
       throw error;
     }
   }

@@ -32,7 +32,7 @@ const { owner, phase } = ActorBlock.word;
 const ANSWER_MS = 1_000;
 /** Until actors have less mail than before, and until they have shut down. */
 const REST_MS = 5_000;
-/** Until a node that leaves goes without having ended everything. */
+/** Until a node that leaves shuts its actors down, whatever mail they have. */
 const LEAVE_MS = 20_000;
 const LOOK_MS = 10;
 /** Actors of a shard before those that have ended are looked for. */
@@ -73,6 +73,7 @@ export class ShardHolder {
   /** Nodes that host a type, by its name. */
   readonly #hosts = new Map<string, Set<Peer>>();
   #isLeaving = false;
+  #leaveEndMs = Infinity;
   #left: Promise<void> = Promise.resolve();
 
   constructor(parts: ShardHolderParts) {
@@ -156,7 +157,7 @@ export class ShardHolder {
     if (shard?.lease?.epoch === epochIn(frame)) shard.senders.delete(peer);
   }
 
-  /** Gives everything up; resolves when that is done, or has taken LEAVE_MS. */
+  /** Gives everything up; resolves when that is done, or has passed all its limits. */
   leave(): Promise<void> {
     if (!this.#isLeaving) {
       this.#isLeaving = true;
@@ -168,13 +169,15 @@ export class ShardHolder {
   /** After `leave`: takes its share again. */
   stay(): void {
     this.#isLeaving = false;
+    this.#leaveEndMs = Infinity;
     this.#tellHosts(this.#parts.peers());
   }
 
   async #leave(): Promise<void> {
+    this.#leaveEndMs = this.#parts.thread.clock.monotonicMs() + LEAVE_MS;
     this.#tellHosts(this.#parts.peers());
     this.assign();
-    await this.#until(LEAVE_MS, () =>
+    await this.#until(LEAVE_MS + REST_MS + ANSWER_MS, () =>
       [...this.#types.values()].every(({ shards }) =>
         shards.every(({ state }) => state !== 'open' && state !== 'closing')));
     // Mail that came back is on its way to its senders.
@@ -254,7 +257,7 @@ export class ShardHolder {
     for (let [least, endMs] = [Infinity, 0]; ; await timers.sleep(LOOK_MS)) {
       const backlog = this.#backlog(shard);
       if (backlog < least) [least, endMs] = [backlog, clock.monotonicMs() + REST_MS];
-      if (backlog === 0 || clock.monotonicMs() >= endMs) return;
+      if (backlog === 0 || clock.monotonicMs() >= Math.min(endMs, this.#leaveEndMs)) return;
     }
   }
 

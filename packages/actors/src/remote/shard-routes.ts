@@ -22,8 +22,8 @@ import type { StandIns } from './stand-ins.js';
 import { missing } from './told-exit.js';
 import type { ToldExit } from './told-exit.js';
 
-/** Before a holder that did not start an actor is asked again. */
-const RETRY_MS = 100;
+/** Before a holder that did not start an actor is asked again; it doubles while that is full. */
+const RETRY_MS = Object.freeze({ min: 100, max: 3_200 });
 
 export interface ShardRoutesParts {
   readonly thread: ActorThread;
@@ -53,6 +53,7 @@ interface Target {
   /** `keyText` of type and key. */
   readonly text: string;
   readonly standIns: Set<StandIn>;
+  retryMs: number;
 }
 
 /** See the file's header. */
@@ -89,16 +90,20 @@ export class ShardRoutes {
 
   /** True if the stand-in is one of a key: then it waits for the next start instead of ending. */
   lost(standIn: StandIn, exit: ToldExit): boolean {
-    if (!this.#targets.has(standIn)) return false;
+    const target = this.#targets.get(standIn);
+    if (target === undefined) return false;
     this.#asked.delete(standIn);
     if (exit.reason === 'behaviourUnknown') {
       this.#forget(standIn);
       return false;
     }
     const hasRun = standIn.actor !== undefined;
+    const isFull = !hasRun && exit.reason === 'startFailed';
+    const retryMs = isFull ? target.retryMs : RETRY_MS.min;
+    target.retryMs = isFull ? Math.min(2 * retryMs, RETRY_MS.max) : retryMs;
     if (hasRun) this.#parts.unbind(standIn, exit);
     if (hasRun && exit.reason !== 'noActor') this.look(standIn);
-    else this.#parts.thread.timers.after(RETRY_MS, () => this.look(standIn));
+    else this.#parts.thread.timers.after(retryMs, () => this.look(standIn));
     return true;
   }
 
@@ -155,7 +160,7 @@ export class ShardRoutes {
     const route = this.#routeOf(type, shardOf(key));
     if (route === undefined) return;
     const target = route.targets.get(key) ??
-      { route, text: keyText(type, key), standIns: new Set<StandIn>() };
+      { route, text: keyText(type, key), standIns: new Set<StandIn>(), retryMs: RETRY_MS.min };
     route.targets.set(key, target);
     target.standIns.add(standIn);
     this.#targets.set(standIn, target);

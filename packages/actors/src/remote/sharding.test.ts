@@ -166,23 +166,27 @@ test('SHARD-3: an actor handles the mail that it has before it is shut down', as
   expect(buried.get(key)).toBe(9);
 });
 
-test('SHARD-3: an actor whose mail becomes less is waited for', async () => {
+test.for([
+  { end: 'its end', waits: 4, turns: 4, entries: 2 },
+  { end: '20 s of a leave', waits: 20, turns: 7, entries: 1 },
+])('SHARD-3: mail that becomes less is handled until $end', async ({ waits, turns, entries }) => {
+  buried.clear();
   const [nodes, accounts] = await pair();
   const [key = ''] = await keysOn(nodes, accounts, 2);
   const account = accounts.of(key);
-  for (let n = 0; n < 4; n++) account.tell.wait();
+  for (let n = 0; n < waits; n++) account.tell.wait();
   account.tell.add({ amount: 2 });
   await pass(nodes);
   nodes.system('b').leave();
-  for (let n = 0; n < 4; n++) {
+  for (let n = 0; n < turns; n++) {
     await pass(nodes).then(() => nodes.system('a').time.run(3_000));
     goOn();
   }
   await pass(nodes);
-  expect(buried.get(key)).toBe(2);
+  expect(buried.get(key)).toBe(entries);
 });
 
-test('SHARD-3: so is one whose mailbox stays full while less waits before it', async () => {
+test('SHARD-3: an actor is waited for whose mailbox stays full as less waits for it', async () => {
   const [nodes, accounts] = await pair();
   const [key = ''] = await keysOn(nodes, accounts, 2);
   const account = accounts.of(key);

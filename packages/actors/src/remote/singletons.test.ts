@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import { ref } from '../kinds.js';
 import { Counter } from '../fixtures/counter.js';
+import { settled } from '../fixtures/stepping.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 
 export const Friend = actor(import.meta.url, 'Friend', {
@@ -22,6 +23,15 @@ test('a node that asks for a singleton late finds the one that runs', async () =
   await nodes.system('a').time.run(6_000);
   await nodes.settle();
   expect(await asked).toBe(5);
+});
+
+test('SINGLETON-3: a node without room hands a singleton on', async () => {
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Counter], maxActors: 4 });
+  for (let n = 0; n < 3; n++) nodes.system('a').spawn(0, Counter);
+  const total = nodes.system('a').singleton('total', Counter, { count: 5 });
+  await nodes.settle();
+  nodes.system('b').singleton('total', Counter, { count: 6 });
+  expect(await settled(nodes, total.ask.get())).toBe(6);
 });
 
 test('a link with a singleton is made anew with the next one', async () => {

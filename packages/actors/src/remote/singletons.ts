@@ -6,26 +6,34 @@
  *   that is not certain any more (TENANCY-1). What it does outside carries `self.epoch`, the
  *   lease's, which rises with each holder.
  * SINGLETON-2: when it has ended, its node starts it again, after a while if that happens often.
+ * SINGLETON-3: a node without room for it lets the next have it, and stands in line after a while.
  */
 import type { Lease } from '@ganglion/distribution/contract';
+import type { SystemEvent } from '../contract/system.js';
+import { textOf } from '../errors.js';
 import { Signal } from '../phases.js';
 import { placeActor } from '../spawn.js';
 import type { IdWords, SpawnImage } from '../spawn.js';
 import { childDefaults } from '../supervisor-spec.js';
 import type { ActorThread } from '../thread.js';
 import type { Placement } from '../worker-threads.js';
+import type { Leases } from './leases.js';
 import { Restarts } from './restarts.js';
+import { Tenancy } from './tenancy.js';
 import type { Tenant } from './tenancy.js';
 import type { Whereabouts } from './whereabouts.js';
 
 export interface SingletonParts {
   readonly thread: ActorThread;
+  readonly leases: Leases;
+  readonly emit: (event: SystemEvent) => void;
   readonly place: () => Placement;
   readonly whereabouts: Whereabouts;
 }
 
 /** One that this node is ready to run. */
 export class Singleton implements Tenant {
+  readonly tenancy: Tenancy;
   readonly #parts: SingletonParts;
   readonly #key: string;
   readonly #image: SpawnImage;
@@ -37,6 +45,7 @@ export class Singleton implements Tenant {
 
   /** @param key by which the cluster knows it */
   constructor(parts: SingletonParts, key: string, image: SpawnImage) {
+    this.tenancy = new Tenancy(parts.leases, key, this);
     this.#parts = parts;
     this.#key = key;
     this.#image = image;
@@ -70,28 +79,30 @@ export class Singleton implements Tenant {
   }
 
   #start(lease: Lease): void {
-    const { thread, place, whereabouts } = this.#parts;
+    const { thread, place, whereabouts, emit } = this.#parts;
     if (this.#held !== lease || !lease.isHeld() || thread.stopping) return;
     const { epoch } = lease;
     const where = { placement: place(), restartType: 0, parent: 0, epoch };
     try {
       this.#own = placeActor(thread, this.#image, where);
-    } catch {
-      // No room now for an actor or its arguments.
-      this.#startLater(lease);
+    } catch (error) {
+      const actor = thread.behaviourName(this.#image.behaviour);
+      emit({ kind: 'exit', actor, reason: 'startFailed', text: textOf(error) });
+      this.tenancy.release();
+      this.#later(() => void this.tenancy.contend());
       return;
     }
     whereabouts.announce(this.#key, this.#own, epoch, () => {
       // It lives if there was no room to watch it.
       this.#kill();
       this.#onEnd();
-      this.#startLater(lease);
+      this.#later(() => this.#start(lease));
     });
   }
 
-  #startLater(lease: Lease): void {
+  #later(act: () => void): void {
     const { timers, clock } = this.#parts.thread;
-    timers.after(this.#restarts.delayMs(clock.monotonicMs()), () => this.#start(lease));
+    timers.after(this.#restarts.delayMs(clock.monotonicMs()), act);
   }
 
   #kill(): void {

@@ -25,6 +25,7 @@ export class Tenancy {
   readonly #leases: Leases;
   readonly #name: string;
   readonly #tenant: Tenant;
+  readonly #resignation = new AbortController();
   #lease: Lease | undefined;
   #isWaiting = false;
   #isLeaving = false;
@@ -40,13 +41,14 @@ export class Tenancy {
   async contend(): Promise<void> {
     if (this.#isWaiting || this.#lease !== undefined) return;
     this.#isWaiting = true;
+    const { signal } = this.#resignation;
     let lease: Lease | undefined;
-    do lease = await this.#leases.take(this.#name, () => this.#lost());
+    do lease = await this.#leases.take(this.#name, () => this.#lost(), signal);
     while (lease?.isHeld() === false);
     this.#isWaiting = false;
     this.#lease = lease;
     if (lease === undefined) return;
-    if (this.#isLeaving) this.release();
+    if (this.#isLeaving || signal.aborted) this.release();
     else this.#tenant.begin(lease);
   }
 
@@ -55,6 +57,12 @@ export class Tenancy {
     const lease = this.#lease;
     this.#lease = undefined;
     if (lease !== undefined) this.#leases.release(lease);
+  }
+
+  /** As `release`, and for good: also a place in line is given up. */
+  resign(): void {
+    this.#resignation.abort();
+    this.release();
   }
 
   /** See TENANCY-2. */

@@ -51,8 +51,8 @@ export class ConsensusFacade implements Consensus {
     }
   }
 
-  async lease(name: string): Promise<Lease> {
-    return this.#pass(() => this.#inner.lease(name), releaseLate);
+  async lease(name: string, signal?: AbortSignal): Promise<Lease> {
+    return this.#pass(() => this.#inner.lease(name, signal), releaseLate);
   }
 
   members(): readonly string[] {

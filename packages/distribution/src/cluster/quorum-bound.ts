@@ -42,8 +42,8 @@ class QuorumBound extends ConsensusFacade {
     return this.#watch(super.read());
   }
 
-  override async lease(name: string): Promise<Lease> {
-    const lease = this.passed(await this.#watch(super.lease(name)));
+  override async lease(name: string, signal?: AbortSignal): Promise<Lease> {
+    const lease = this.passed(await this.#watch(super.lease(name, signal)));
     return { ...lease, release: () => this.#watch(lease.release()) };
   }
 

@@ -51,9 +51,9 @@ class Topic extends ConsensusFacade {
   }
 
   /** Each topic has lease names of its own. */
-  override async lease(name: string): Promise<Lease> {
+  override async lease(name: string, signal?: AbortSignal): Promise<Lease> {
     requireLeaseName(name);
-    const lease = await super.lease(`${this.#topic}:${name}`);
+    const lease = await super.lease(`${this.#topic}:${name}`, signal);
     this.requireWanted(lease);
     this.#leases.set(name, lease);
     return {

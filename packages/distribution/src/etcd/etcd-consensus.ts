@@ -119,10 +119,10 @@ class EtcdConsensus implements Consensus {
     return this.#view.history.readFrom(from);
   }
 
-  async lease(name: string): Promise<Lease> {
+  async lease(name: string, signal?: AbortSignal): Promise<Lease> {
     requireLeaseName(name);
     this.#requireRoom();
-    return this.#leases.acquire(name);
+    return this.#leases.acquire(name, signal);
   }
 
   members(): readonly string[] {

@@ -3,6 +3,7 @@
  * session; the oldest claim on a name holds the lease. Claims are numbered, so that a later holder
  * has a higher epoch.
  */
+import { abortable } from '../abortable.js';
 import type { Lease } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import type { Request } from './calls.js';
@@ -13,6 +14,9 @@ interface Claim {
   readonly name: string;
   readonly held: (epoch: number, grant: Grant) => void;
   readonly refused: (error: DistributionError) => void;
+  readonly signal?: AbortSignal | undefined;
+  /** Once the group knows it. */
+  epoch?: number;
   /** Under which it is held. */
   grant: Grant | undefined;
 }
@@ -79,8 +83,8 @@ export class Leases {
     });
   }
 
-  async acquire(name: string): Promise<Lease> {
-    return new Promise((resolve, refused) => {
+  async acquire(name: string, signal: AbortSignal | undefined): Promise<Lease> {
+    return abortable(signal, ({ resolve, reject: refused }) => {
       const held = (epoch: number, grant: Grant): void => resolve({
         name,
         epoch,
@@ -88,7 +92,9 @@ export class Leases {
         validForMs: () => (this.#claims.has(epoch) ? grant.validForMs : 0),
         release: async () => this.#release(epoch, grant),
       });
-      this.#claim({ name: nameOf(name), held, refused, grant: undefined });
+      const claim = { name: nameOf(name), held, refused, signal, grant: undefined };
+      this.#claim(claim);
+      return () => this.#cancel(claim);
     });
   }
 
@@ -146,8 +152,18 @@ export class Leases {
         return;
       }
       this.#claims.set(result, claim);
+      claim.epoch = result;
+      if (claim.signal?.aborted === true) this.#cancel(claim);
       claimed();
     });
+  }
+
+  /** False for one that is held. One that is on its way is cancelled when it has arrived. */
+  #cancel({ grant, epoch = 0 }: Claim): boolean {
+    if (grant !== undefined) return false;
+    const { submit } = this.#options;
+    if (this.#claims.delete(epoch)) submit({ kind: 'release', epoch }, () => undefined);
+    return true;
   }
 
   async #release(epoch: number, grant: Grant): Promise<void> {

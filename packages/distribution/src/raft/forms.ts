@@ -48,6 +48,7 @@ export const commandForm: Form<GroupCommand | Expiry> = oneOf<GroupCommand | Exp
   renew: issued,
   expire: { node: text, boot: count, renewals: count },
   withdraw: { ...issued, kept: listOf(count) },
+  cancel: { ...issued, name: text, claim: count },
 });
 
 /** What the data of a snapshot says. */

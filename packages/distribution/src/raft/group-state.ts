@@ -43,6 +43,8 @@ export type GroupCommand = Session & { readonly ticket: number } & (
   | { readonly kind: 'renew' }
   /** It gives up all claims but the leases of these epochs: also one that it has yet to hear of. */
   | { readonly kind: 'withdraw'; readonly kept: readonly number[] }
+  /** It gives up the claim of this ticket: also if that has got its lease, or is yet to come. */
+  | { readonly kind: 'cancel'; readonly name: string; readonly claim: number }
 );
 
 /** The leader ends a session that was not renewed since it had been so often. */
@@ -92,6 +94,8 @@ export interface SavedGroupState {
 export class GroupState {
   #sessions = new Map<string, SessionState>();
   #leases = new Map<string, LeaseState>();
+  /** By node. A leader asks at every tick who has any, and leases may be many. */
+  readonly #claimCounts = new Map<string, number>();
   #epoch = 0;
 
   save(): SavedGroupState {
@@ -104,15 +108,15 @@ export class GroupState {
     this.#sessions = new Map(
       sessions.map(([node, state]) => [node, { ...state, beyond: new Set(state.beyond) }]));
     this.#leases = new Map(leases);
+    this.#claimCounts.clear();
+    for (const [, { claims }] of leases) this.#count(claims, 1);
     this.#epoch = epoch;
   }
 
   claimants(): readonly Claimant[] {
-    const nodes = new Set<string>();
-    for (const { claims } of this.#leases.values()) for (const { node } of claims) nodes.add(node);
     const claimants = [];
     for (const [node, { boot, renewals, leaseMs }] of this.#sessions) {
-      if (nodes.has(node)) claimants.push({ node, boot, renewals, leaseMs });
+      if (this.#claimCounts.has(node)) claimants.push({ node, boot, renewals, leaseMs });
     }
     return claimants;
   }
@@ -120,7 +124,7 @@ export class GroupState {
   /** Whether a node has leases, or waits for some, in a session that is no later than this. */
   hasClaims(node: string, bootMax: number): boolean {
     const boot = this.#sessions.get(node)?.boot ?? Infinity;
-    return boot <= bootMax && this.claimants().some((claimant) => claimant.node === node);
+    return boot <= bootMax && this.#claimCounts.has(node);
   }
 
   /** Applies a command, or says that it has no effect. */
@@ -134,6 +138,7 @@ export class GroupState {
     const done: Effect = { kind: 'done', node, boot, ticket };
     if (ended.length === 0 && command.kind === 'commands') return [done];
     if (command.kind === 'acquire') return [...ended, done, ...this.#acquire(command, session)];
+    if (command.kind === 'cancel') return [...ended, done, ...this.#cancel(command, session)];
     if (command.kind === 'withdraw') return [...ended, done, ...this.#withdraw(command)];
     return [...ended, done, ...(command.kind === 'release' ? this.#release(command) : [])];
   }
@@ -145,24 +150,26 @@ export class GroupState {
   ): readonly Effect[] {
     const session = this.#sessions.get(node);
     if (session?.boot !== boot) return [];
+    const outcomes = this.#outcomesOf(node);
     const effects = issued.filter(({ ticket }) => isDone(session, ticket))
       .flatMap(({ kind, ticket }): readonly Effect[] => {
         const own = { node, boot, ticket };
         if (kind === 'commands') return [{ kind: 'missed', ...own }];
         const isClaimed = kind === 'acquire' && !session.isOver;
-        return [{ kind: 'done', ...own }, ...(isClaimed ? this.#outcomeOf(own) : [])];
+        const outcome = outcomes.get(ticket) ?? [{ kind: 'refused', ...own }];
+        return [{ kind: 'done', ...own }, ...(isClaimed ? outcome : [])];
       });
     return session.isOver ? [...effects, { kind: 'over', node, boot }] : effects;
   }
 
-  /** Of a claim on a lease: nothing while it waits. */
-  #outcomeOf(claim: Claim): readonly Effect[] {
-    const isIt = (other: Claim): boolean =>
-      other.node === claim.node && other.ticket === claim.ticket;
-    const lease = [...this.#leases.values()].find(({ claims }) => claims.some(isIt));
-    if (lease === undefined) return [{ kind: 'refused', ...claim }];
-    const isHeld = lease.claims.findIndex(isIt) === 0;
-    return isHeld ? [{ kind: 'held', ...claim, epoch: lease.epoch }] : [];
+  /** Of the claims that a node has, by ticket: nothing for one that waits. */
+  #outcomesOf(node: string): ReadonlyMap<number, readonly Effect[]> {
+    const outcomes = new Map<number, readonly Effect[]>();
+    for (const { epoch, claims } of this.#leases.values()) for (const claim of claims) {
+      if (claim.node !== node) continue;
+      outcomes.set(claim.ticket, claim === claims[0] ? [{ kind: 'held', ...claim, epoch }] : []);
+    }
+    return outcomes;
   }
 
   expire({ node, boot, renewals }: Expiry): readonly Effect[] {
@@ -203,6 +210,12 @@ export class GroupState {
     return this.#claim(name, epoch, waiting, holder);
   }
 
+  #cancel(command: GroupCommand & { kind: 'cancel' }, session: SessionState): readonly Effect[] {
+    const { node, name, claim } = command;
+    if (!isDone(session, claim)) take(session, claim);
+    return this.#keep(name, (other) => other.node !== node || other.ticket !== claim);
+  }
+
   #withdraw({ node, kept }: Session & { readonly kept: readonly number[] }): readonly Effect[] {
     const epochs = new Set(kept);
     return [...this.#leases].flatMap(([name, { epoch, claims: [holder] }]) =>
@@ -223,10 +236,20 @@ export class GroupState {
   ): readonly Effect[] {
     const [holder] = claims;
     const isSame = holder === before;
+    this.#count(claims, 1);
+    this.#count(this.#leases.get(name)?.claims ?? [], -1);
     if (holder === undefined) this.#leases.delete(name);
     else this.#leases.set(name, { epoch: isSame ? epoch : (this.#epoch += 1), claims });
     if (holder === undefined || isSame) return [];
     return [{ kind: 'held', ...holder, epoch: this.#epoch }];
+  }
+
+  #count(claims: readonly Claim[], step: 1 | -1): void {
+    for (const { node } of claims) {
+      const count = (this.#claimCounts.get(node) ?? 0) + step;
+      if (count === 0) this.#claimCounts.delete(node);
+      else this.#claimCounts.set(node, count);
+    }
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Clock } from '@ganglion/runtime/contract';
 import type { Lease } from '../contract.js';
 
-type Settle = (ticket: number, epoch: number) => void;
+type Settle = (ticket: number, epoch: number) => boolean;
 
 /** The leases that a member's session holds, by epoch; all are valid for as long. */
 export class HeldLeases {
@@ -13,7 +13,7 @@ export class HeldLeases {
   /** Until then no other can have a lease of this session. */
   #validUntilMs = 0;
 
-  /** @param settle gives a caller its epoch */
+  /** @param settle gives a caller its epoch; false if none waits for it */
   constructor(clock: Clock, settle: Settle) {
     this.#clock = clock;
     this.#settle = settle;
@@ -61,8 +61,7 @@ export class HeldLeases {
   #handOver(): void {
     if (this.#granted.size === 0 || this.#clock.monotonicMs() >= this.#validUntilMs) return;
     for (const [ticket, epoch] of this.#granted) {
-      this.#epochs.add(epoch);
-      this.#settle(ticket, epoch);
+      if (this.#settle(ticket, epoch)) this.#epochs.add(epoch);
     }
     this.#granted.clear();
   }

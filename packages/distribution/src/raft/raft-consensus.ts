@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { textOf } from '@ganglion/runtime';
 import type { Timer } from '@ganglion/runtime/contract';
+import { abortable } from '../abortable.js';
 import { decode, encode } from '../binary.js';
 import type { Committed, Consensus, ConsensusStatus, Lease, MemberChange } from '../contract.js';
 import { DistributionError } from '../errors.js';
@@ -135,10 +136,10 @@ export class RaftConsensus implements Consensus {
     return this.#history.readFrom(from);
   }
 
-  async lease(name: string): Promise<Lease> {
+  async lease(name: string, signal?: AbortSignal): Promise<Lease> {
     if (this.#withdrawn !== undefined) throw this.#withdrawn;
     const { leaseMs, leaseWaitersMax: waitersMax } = this.#options;
-    const epoch = await this.#submit({ kind: 'acquire', name, leaseMs, waitersMax });
+    const epoch = await this.#submit({ kind: 'acquire', name, leaseMs, waitersMax }, signal);
     return this.#held.lease(name, epoch, () => this.#submit({ kind: 'release', name, epoch }));
   }
 
@@ -214,11 +215,12 @@ export class RaftConsensus implements Consensus {
     this.#submissions.add({ kind: 'renew' }, { resolve: end, reject: end });
   }
 
-  #submit(content: Content): Promise<number> {
-    return new Promise((resolve, reject) => {
+  #submit(content: Content, signal?: AbortSignal): Promise<number> {
+    return abortable(signal, (caller) => {
       this.#requireRunning();
-      this.#submissions.add(content, { resolve, reject });
+      this.#submissions.add(content, caller);
       this.#work();
+      return () => this.#submissions.cancel(caller); // it leaves at the next tick
     });
   }
 

@@ -26,6 +26,7 @@ async function start(
 function subjectOf(founders: readonly string[], observers: readonly string[]): ConsensusSubject {
   return {
     joins: true,
+    aborts: true,
     ...(founders.length >= 3 && { createGroup: () => start(founders, observers) }),
     create: async () => {
       const others = await start(founders, observers);
@@ -86,6 +87,7 @@ it.each<readonly [string, string, Fault]>([
 ])('the kit finds %s by a case of %s', async (_what, rule, fault) => {
   const subject: ConsensusSubject = {
     joins: true,
+    aborts: true,
     create: alone,
     createGroup: async () => Promise.all(
       (await start(['a', 'b', 'c'])).map(async (node) => Object.assign(node, await fault(node)))),

@@ -7,6 +7,7 @@
  * SUBMISSIONS-2: a claim whose message was lost is overtaken in the group's line. Its caller is not
  *   by those of this member: a lease goes to the one that has waited longest for the name.
  */
+import type { Waiter } from '../abortable.js';
 import { ByteWriter, decode, encode } from '../binary.js';
 import { DistributionError } from '../errors.js';
 import { requireCommand, requireLeaseName } from '../options.js';
@@ -20,10 +21,7 @@ type ContentOf<Command> = Command extends unknown ? Omit<Command, 'ticket' | key
 export type Content = ContentOf<GroupCommand>;
 
 /** Who waits for what it has asked for. */
-export interface Caller {
-  readonly resolve: (result: number) => void;
-  readonly reject: (error: DistributionError) => void;
-}
+type Caller = Waiter<number>;
 
 interface Submission {
   readonly kind: GroupCommand['kind'];
@@ -55,8 +53,9 @@ const NOBODY: Session = { node: '', boot: 0 };
 const PATIENCE_TICKS = 40;
 /** So much is passed again without asking whether it was lost. */
 const BLIND_BYTES_MAX = 64 * 1_024;
+const UNHEARD: Caller = { resolve: () => undefined, reject: () => undefined };
 /** Of the renewal of SUBMISSIONS-1. */
-const PROBER: Caller = { resolve: () => undefined, reject: () => undefined };
+const PROBER: Caller = { ...UNHEARD };
 
 /** See the file's header. */
 export class Submissions {
@@ -112,6 +111,10 @@ export class Submissions {
     this.#session = session;
     this.#leader = undefined;
     if (session === undefined) return;
+    // Their claims have ended with the session, and the tickets that they name will be others'.
+    for (const [ticket, { kind }] of this.#submissions) {
+      if (kind === 'cancel') this.settle(ticket, 0);
+    }
     const waiting = [...this.#submissions.values()];
     this.#submissions = new Map(waiting.map((each, at) => {
       const before = decode(commandForm, each.command) as GroupCommand; // never an expiry
@@ -150,6 +153,18 @@ export class Submissions {
     this.#closeBatch();
     this.#calls += 1;
     this.#issue(content, this.#options.clock.monotonicMs(), [caller]);
+  }
+
+  /** Takes back the claim for which a caller waits, and tells it nothing. False without one. */
+  cancel(caller: Caller): boolean {
+    for (const [claim, { name, callers }] of this.#submissions) {
+      if (name === undefined || callers[0] !== caller) continue;
+      this.#submissions.delete(claim);
+      this.#calls -= 1;
+      this.add({ kind: 'cancel', name, claim }, UNHEARD);
+      return true;
+    }
+    return false;
   }
 
   /** What is to be passed to this leader now, in order. */
@@ -209,10 +224,10 @@ export class Submissions {
     if (this.#submissions.get(ticket)?.kind !== 'acquire') this.settle(ticket, last);
   }
 
-  /** The claim with this ticket has got its lease (SUBMISSIONS-2). */
-  grant(ticket: number, epoch: number): void {
+  /** The claim with this ticket has got its lease (SUBMISSIONS-2). False if it was given up. */
+  grant(ticket: number, epoch: number): boolean {
     const granted = this.#submissions.get(ticket);
-    if (granted === undefined) return;
+    if (granted === undefined) return false;
     const overtaken = [];
     for (const each of this.#submissions.values()) {
       if (each === granted) break;
@@ -222,6 +237,7 @@ export class Submissions {
       [each.callers, granted.callers] = [granted.callers, each.callers];
     }
     this.settle(ticket, epoch);
+    return true;
   }
 
   /** @param result of the last caller; those before it have lower ones */

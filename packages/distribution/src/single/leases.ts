@@ -8,17 +8,14 @@
  */
 import type { Storage } from '@ganglion/runtime/contract';
 
+import { abortable } from '../abortable.js';
+import type { Waiter } from '../abortable.js';
 import type { Lease } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { sealCounts, unsealCounts } from '../sealed.js';
 
 const EPOCH_FILE = 'single/epoch';
 const EPOCH_BLOCK = 1_024;
-
-interface Waiter {
-  readonly grant: (lease: Lease) => void;
-  readonly refuse: (error: DistributionError) => void;
-}
 
 function stopped(): DistributionError {
   return new DistributionError('DISTRIBUTION_STOPPED', 'the consensus was stopped');
@@ -64,7 +61,7 @@ class Epochs {
 export class Leases {
   readonly #waitersMax: number;
   readonly #epochs: Epochs;
-  readonly #held = new Map<string, Waiter[]>();
+  readonly #held = new Map<string, Waiter<Lease>[]>();
   #ended = false;
 
   constructor(waitersMax: number, storage: Storage | undefined) {
@@ -72,7 +69,8 @@ export class Leases {
     this.#epochs = new Epochs(storage);
   }
 
-  async acquire(name: string): Promise<Lease> {
+  async acquire(name: string, signal: AbortSignal | undefined): Promise<Lease> {
+    signal?.throwIfAborted();
     const waiters = this.#held.get(name);
     if (waiters === undefined) {
       this.#held.set(name, []);
@@ -82,13 +80,20 @@ export class Leases {
       const message = `${waiters.length} wait for the lease ${name}, the limit is reached`;
       throw new DistributionError('DISTRIBUTION_LEASE_QUEUE_FULL', message);
     }
-    return new Promise((grant, refuse) => waiters.push({ grant, refuse }));
+    return abortable(signal, (waiter) => {
+      waiters.push(waiter);
+      return () => {
+        const at = waiters.indexOf(waiter);
+        if (at >= 0) waiters.splice(at, 1);
+        return at >= 0;
+      };
+    });
   }
 
   end(): void {
     this.#ended = true;
     for (const waiters of this.#held.values()) {
-      for (const waiter of waiters.splice(0)) waiter.refuse(stopped());
+      for (const waiter of waiters.splice(0)) waiter.reject(stopped());
     }
     this.#held.clear();
   }
@@ -121,6 +126,6 @@ export class Leases {
   #passOn(name: string): void {
     const next = this.#held.get(name)?.shift();
     if (next === undefined) this.#held.delete(name);
-    else this.#hold(name).then(next.grant, next.refuse);
+    else this.#hold(name).then(next.resolve, next.reject);
   }
 }

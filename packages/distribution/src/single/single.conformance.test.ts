@@ -8,13 +8,14 @@ import type { ConsensusSubject } from '../testing/consensus-scene.js';
 import { single } from './single.js';
 
 const subjects: readonly [string, ConsensusSubject][] = [
-  ['single()', { joins: false, create: async () => single({ id: 'a' }) }],
+  ['single()', { joins: false, aborts: true, create: async () => single({ id: 'a' }) }],
   ['single() with storage', {
     joins: false,
+    aborts: true,
     create: async () => single({ id: 'a', storage: memoryStorage() }),
   }],
   ['a topic of single()', {
-    joins: false, create: async () => topic(single({ id: 'a' }), 'names'),
+    joins: false, aborts: true, create: async () => topic(single({ id: 'a' }), 'names'),
   }],
 ];
 

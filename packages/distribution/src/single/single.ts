@@ -42,10 +42,10 @@ class Single implements Consensus {
     return this.#history.readFrom(from);
   }
 
-  async lease(name: string): Promise<Lease> {
+  async lease(name: string, signal?: AbortSignal): Promise<Lease> {
     this.#requireRunning();
     requireLeaseName(name);
-    return this.#leases.acquire(name);
+    return this.#leases.acquire(name, signal);
   }
 
   members(): readonly string[] {

@@ -20,6 +20,8 @@ const COMMANDS_MAX = 2 * burstLimits.pendingMax;
 const CLAIMS = 4;
 /** Between two claims: the message of one may be lost, and that of the next arrive. */
 const CLAIM_MS_MAX = 500;
+/** A claim is given up after 1 ms to some hours, and so at each step of its way, or never. */
+const PATIENCE_BITS = 24;
 const SERIAL_BYTES = 4;
 /** The index of a command that was refused. */
 const NOWHERE = 0;
@@ -123,11 +125,13 @@ export class BurstClients {
     const claims = [];
     let served = 0;
     for (let call = 1; call <= CLAIMS; call += 1) {
-      claims.push(consensus.lease('burst').then((lease) => {
+      const patience = new AbortController();
+      timers.after(2 ** random.below(PATIENCE_BITS), () => patience.abort());
+      claims.push(consensus.lease('burst', patience.signal).then((lease) => {
         if (call < served) this.#watcher.violate(`leases in order: a call of ${id} is overtaken`);
         served = call;
         return lease.release();
-      }, expectedCode));
+      }, (error: unknown) => error === patience.signal.reason || expectedCode(error)));
       await timers.sleep(random.below(CLAIM_MS_MAX));
     }
     await Promise.all(claims);

@@ -14,6 +14,8 @@ export interface ConsensusSubject {
   createGroup?(): Promise<readonly Consensus[]>;
   /** Whether members can be added; otherwise they must be refused. */
   readonly joins: boolean;
+  /** Whether the signal of `lease` is heeded. */
+  readonly aborts?: boolean;
 }
 
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

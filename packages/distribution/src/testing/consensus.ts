@@ -166,6 +166,21 @@ const leaseCases: readonly ConformanceCase<ConsensusSubject>[] = [
     const second = await consensus.lease('singleton');
     assert.ok(second.epoch > first.epoch, `${second.epoch} > ${first.epoch}`);
   }),
+  withConsensus('CONSENSUS-6: a signal ends a wait, and no lease', async (consensus) => {
+    const [early, late] = [new AbortController(), new AbortController()];
+    const first = await consensus.lease('singleton', late.signal);
+    const giveUp = ({ signal }: AbortController): Promise<void> =>
+      assert.rejects(consensus.lease('singleton', signal), (reason) => reason === signal.reason);
+    const givenUp = [giveUp(early), giveUp(late)];
+    early.abort();
+    const next = consensus.lease('singleton');
+    assert.equal(await isSettled(consensus, next), false);
+    late.abort();
+    await Promise.all([...givenUp, giveUp(late)]);
+    assert.deepEqual([await isSettled(consensus, next), first.isHeld()], [false, true]);
+    await first.release();
+    assert.ok((await next).isHeld(), 'those that gave up are not in its way');
+  }, ({ aborts }) => aborts === true),
   withConsensus('CONSENSUS-5: stop refuses those that wait for a lease', async (consensus) => {
     await consensus.lease('singleton');
     const waiting = consensus.lease('singleton');

@@ -41,7 +41,7 @@ ${PARTS_HELP}
   --folder FOLDER   what this node keeps over restarts (default: nodes/ID)
   --workers N       worker threads, 1 to ${WORKERS_MAX} (default: one for each CPU)
   --config FILE     JSON with any of these by name; the line comes before it,
-                    and its paths begin at its own folder
+                    and its paths and nodes/ID begin at its own folder
   --help            this text`;
 
 const OPTIONS = {
@@ -133,6 +133,7 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
   const secretFile = text('secret-file');
   const listen = text('listen') ?? LISTEN;
   const publicAddress = text('public');
+  const own = `nodes/${id}`;
   const module = script === undefined ? undefined : resolve(script);
   return {
     help,
@@ -148,7 +149,7 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
         .filter((address) => address !== ''),
       bootstrap: expect === undefined ? isFounder : { expect },
       ...(secretFile !== undefined && { secretFile: resolve(secretFile) }),
-      folder: text('folder') ?? `nodes/${id}`,
+      folder: text('folder') ?? (config === undefined ? own : beside(config, 'folder', own)),
       root: pathToFileURL(`${module === undefined ? process.cwd() : dirname(module)}/`).href,
       ...(workers !== undefined && { system: { workers } }),
     },

@@ -125,7 +125,7 @@ it('a configuration may begin with a byte order mark, and an empty list is none'
   const file = join(folder, 'node.json');
   writeFileSync(file, `\uFEFF${JSON.stringify({ id: 'a', join: [], found: true })}`);
   expect(parseNodeArguments(['node', '--config', file]).options)
-    .toMatchObject({ id: 'a', seeds: [], bootstrap: true });
+    .toMatchObject({ id: 'a', seeds: [], bootstrap: true, folder: join(folder, 'nodes/a') });
 });
 
 it('the paths of a configuration begin at its folder', () => {

@@ -41,12 +41,16 @@ const REFUSALS: ReadonlySet<number> = new Set([
 /** Characters of one message: a page of keys, or the changes of one moment. */
 const MESSAGE_LENGTH_MAX = 64 * 1_024 * 1_024;
 
+/** Of a lease, which outlasts a login that is refused once. */
+const REFUSAL_KEPT = 1 / 6;
+
 export interface GatewayOptions {
   readonly endpoints: readonly string[];
   readonly tls?: EtcdTls;
   readonly user?: string;
   readonly password?: string;
   readonly requestMs: number;
+  readonly leaseMs: number;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -217,10 +221,10 @@ export class Gateway {
 
   /** The token for calls; empty where etcd wants none. */
   login(): Promise<Answer<string>> {
-    const { clock, requestMs } = this.#options;
+    const { clock, leaseMs } = this.#options;
     if (this.#login !== undefined && clock.monotonicMs() < this.#loginEndMs) return this.#login;
     const login = this.#authenticate().then((answer) => {
-      const keptMs = { done: Infinity, refused: requestMs, lost: 0 }[answer.kind];
+      const keptMs = { done: Infinity, refused: leaseMs * REFUSAL_KEPT, lost: 0 }[answer.kind];
       if (this.#login === login) this.#loginEndMs = clock.monotonicMs() + keptMs;
       return answer;
     });
@@ -238,9 +242,18 @@ export class Gateway {
 
   /** Goes on to the next endpoint, and logs in anew: a login may be what was wrong. */
   leave(endpoint: string): void {
-    if (endpoint !== this.endpoint) return;
-    if (this.#options.user !== undefined) this.#login = undefined;
-    this.#at = (this.#at + 1) % this.#options.endpoints.length;
+    if (endpoint === this.endpoint && this.#options.user !== undefined) this.#login = undefined;
+    this.pass(endpoint);
+  }
+
+  /** Goes on to the next endpoint with the same login: more of them would keep a slow etcd slow. */
+  pass(endpoint: string): void {
+    if (endpoint === this.endpoint) this.#at = (this.#at + 1) % this.#options.endpoints.length;
+  }
+
+  /** Goes back to an endpoint that was passed. */
+  prefer(endpoint: string): void {
+    this.#at = this.#options.endpoints.indexOf(endpoint);
   }
 
   async #authenticate(): Promise<Answer<string>> {

@@ -51,7 +51,8 @@ async function answering(answers: Record<string, readonly [number, string]>): Pr
 
 function gatewayTo(endpoints: readonly string[], more: Partial<GatewayOptions> = {}): Gateway {
   const { clock } = virtualTime();
-  const gateway = new Gateway({ endpoints, requestMs: 5_000, clock, timers, ...more });
+  const gateway =
+    new Gateway({ endpoints, requestMs: 5_000, leaseMs: 6_000, clock, timers, ...more });
   cleanups.push(() => gateway.close());
   return gateway;
 }
@@ -143,8 +144,9 @@ it('calls share a login, and one that is refused is not tried again at once', as
     response.writeHead(400).end('{"code":3,"message":"authentication failed"}');
   });
   const gateway = gatewayTo([endpoint], { clock, user: 'ada', password: 'old' });
-  for (const [pauseMs, expected] of [[0, 1], [4_999, 1], [1, 2]] as const) {
+  for (const [pauseMs, expected] of [[0, 1], [999, 1], [1, 2]] as const) {
     await run(pauseMs);
+    gateway.pass(endpoint);
     await Promise.all([gateway.call('/a', {}), gateway.call('/b', {})]);
     expect(logins).toBe(expected);
   }

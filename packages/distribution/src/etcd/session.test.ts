@@ -12,7 +12,8 @@ function session(delayMs: number) {
   const silent = new Set<string>();
   const gateway = {
     endpoint: '0',
-    leave: (endpoint: string): void => void (gateway.endpoint = `${Number(endpoint) + 1}`),
+    prefer: (endpoint: string): void => void (gateway.endpoint = endpoint),
+    pass: (endpoint: string): void => void (gateway.endpoint = `${Number(endpoint) + 1}`),
     call: async <Body>(path: string, body: object): Promise<Answer<Body>> => {
       etcd.asked.push([path, body]);
       await timers.sleep(silent.has(gateway.endpoint) ? 2 * LEASE_MS : delayMs);
@@ -30,7 +31,7 @@ function session(delayMs: number) {
       await run(100);
     }
   };
-  return { etcd, silent, made, pass };
+  return { etcd, gateway, silent, made, pass };
 }
 
 it('CLUSTER-C6: is valid from the question on, for less than etcd keeps it', async () => {
@@ -73,4 +74,13 @@ it('SESSION-1: stays valid while two endpoints are silent, and when they answer'
     await pass(100);
     expect(made.grant?.isValid, `after ${passedMs} ms`).toBe(true);
   }
+});
+
+it('SESSION-1: goes back from a silent endpoint to one that was slow', async () => {
+  const { gateway, silent, pass } = session(700);
+  silent.add('1');
+  await pass(1_600);
+  expect(gateway.endpoint).toBe('1');
+  await pass(200);
+  expect(gateway.endpoint).toBe('0');
 });

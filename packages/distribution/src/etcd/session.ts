@@ -4,7 +4,7 @@
  * CLUSTER-C6: a grant is valid for `leaseMs` from the moment at which it was last asked for; etcd
  * keeps it one and a half times as long from the moment at which it answered.
  * SESSION-1: a renewal that is late goes to the next endpoint as well, so that a lease outlasts the
- *   silence of etcd's leader and of a member that waits for it.
+ *   silence of etcd's leader and of a member that waits for it. The first to answer is kept.
  */
 import type { Clock } from '@ganglion/runtime/contract';
 import type { Gateway } from './gateway.js';
@@ -44,7 +44,7 @@ export class Grant {
 }
 
 export interface SessionOptions {
-  readonly gateway: Pick<Gateway, 'call' | 'endpoint' | 'leave'>;
+  readonly gateway: Pick<Gateway, 'call' | 'endpoint' | 'pass' | 'prefer'>;
   readonly clock: Clock;
   readonly leaseMs: number;
   /** A grant is new, or renewed. */
@@ -82,7 +82,7 @@ export class Session {
     if (this.#grant !== undefined && nowMs < this.#renewedMs + leaseMs / RENEWALS) return;
     if (this.#request !== undefined) {
       if (this.#grant === undefined || nowMs < this.#request.sinceMs + leaseMs * LATE) return;
-      gateway.leave(this.#request.endpoint);
+      gateway.pass(this.#request.endpoint);
     }
     void this.#renew(nowMs);
   }
@@ -107,8 +107,10 @@ export class Session {
     const isRenewed = await (this.#grant === undefined
       ? this.#ask(nowMs + leaseMs)
       : this.#keep(this.#grant, nowMs + leaseMs));
-    if (this.#request === request) this.#request = undefined;
-    if (isRenewed) this.#renewedMs = Math.max(this.#renewedMs, nowMs);
+    const isFirst = isRenewed && nowMs > this.#renewedMs;
+    if (isFirst && this.#request !== request) gateway.prefer(request.endpoint);
+    if (isFirst || this.#request === request) this.#request = undefined;
+    if (isFirst) this.#renewedMs = nowMs;
   }
 
   async #ask(untilMs: number): Promise<boolean> {

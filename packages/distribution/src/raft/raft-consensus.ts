@@ -220,7 +220,7 @@ export class RaftConsensus implements Consensus {
       this.#requireRunning();
       this.#submissions.add(content, caller);
       this.#work();
-      return () => this.#submissions.cancel(caller); // it leaves at the next tick
+      return () => content.kind === 'acquire' && this.#submissions.cancel(content.name, caller);
     });
   }
 

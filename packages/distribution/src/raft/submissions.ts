@@ -62,7 +62,9 @@ export class Submissions {
   readonly #options: Options;
   #session: Session | undefined;
   #lastTicket = 0;
-  #submissions = new Map<number, Submission>();
+  readonly #submissions = new Map<number, Submission>();
+  /** Those that are claims, by the name of the lease and by ticket. */
+  readonly #claims = new Map<string, Map<number, Submission>>();
   #calls = 0;
   /** To whom everything but `#fresh` and `#batch` was passed, and the ticks since. */
   #leader: string | undefined;
@@ -81,8 +83,7 @@ export class Submissions {
 
   /** Whether it has, or waits for, a lease. */
   get hasClaims(): boolean {
-    for (const { kind } of this.#submissions.values()) if (kind === 'acquire') return true;
-    return false;
+    return this.#claims.size > 0;
   }
 
   /** Whether it asks for a lease, renews one or gives one up. */
@@ -116,11 +117,13 @@ export class Submissions {
       if (kind === 'cancel') this.settle(ticket, 0);
     }
     const waiting = [...this.#submissions.values()];
-    this.#submissions = new Map(waiting.map((each, at) => {
+    this.#submissions.clear();
+    this.#claims.clear();
+    waiting.forEach((each, at) => {
       const before = decode(commandForm, each.command) as GroupCommand; // never an expiry
       const command = encode(commandForm, { ...before, ...session, ticket: at + 1 });
-      return [at + 1, { ...each, command, isDone: false }];
-    }));
+      this.#enter(at + 1, { ...each, command, isDone: false });
+    });
     this.#lastTicket = waiting.length;
   }
 
@@ -156,11 +159,10 @@ export class Submissions {
   }
 
   /** Takes back the claim for which a caller waits, and tells it nothing. False without one. */
-  cancel(caller: Caller): boolean {
-    for (const [claim, { name, callers }] of this.#submissions) {
-      if (name === undefined || callers[0] !== caller) continue;
-      this.#submissions.delete(claim);
-      this.#calls -= 1;
+  cancel(name: string, caller: Caller): boolean {
+    for (const [claim, submission] of this.#claims.get(name) ?? []) {
+      if (submission.callers[0] !== caller) continue;
+      this.#remove(claim, submission);
       this.add({ kind: 'cancel', name, claim }, UNHEARD);
       return true;
     }
@@ -227,13 +229,9 @@ export class Submissions {
   /** The claim with this ticket has got its lease (SUBMISSIONS-2). False if it was given up. */
   grant(ticket: number, epoch: number): boolean {
     const granted = this.#submissions.get(ticket);
-    if (granted === undefined) return false;
-    const overtaken = [];
-    for (const each of this.#submissions.values()) {
-      if (each === granted) break;
-      if (each.name === granted.name) overtaken.push(each);
-    }
-    for (const each of overtaken.toReversed()) {
+    if (granted?.name === undefined) return false;
+    const line = [...this.#claims.get(granted.name)?.values() ?? []];
+    for (const each of line.slice(0, line.indexOf(granted)).toReversed()) {
       [each.callers, granted.callers] = [granted.callers, each.callers];
     }
     this.settle(ticket, epoch);
@@ -245,8 +243,7 @@ export class Submissions {
     const submission = this.#submissions.get(ticket);
     if (submission === undefined) return;
     const { callers } = submission;
-    this.#submissions.delete(ticket);
-    this.#calls -= callers.length;
+    this.#remove(ticket, submission);
     if (typeof result !== 'number') for (const { reject } of callers) reject(result);
     else callers.forEach(({ resolve }, at) => resolve(result - callers.length + 1 + at));
   }
@@ -294,7 +291,23 @@ export class Submissions {
     this.#fresh.push(command);
     const { kind } = content;
     const name = kind === 'acquire' ? content.name : undefined;
-    this.#submissions.set(ticket, { kind, name, command, sinceMs, callers, isDone: false });
+    this.#enter(ticket, { kind, name, command, sinceMs, callers, isDone: false });
+  }
+
+  #enter(ticket: number, submission: Submission): void {
+    const { name } = submission;
+    this.#submissions.set(ticket, submission);
+    if (name === undefined) return;
+    this.#claims.set(name, (this.#claims.get(name) ?? new Map()).set(ticket, submission));
+  }
+
+  #remove(ticket: number, { name, callers }: Submission): void {
+    this.#submissions.delete(ticket);
+    this.#calls -= callers.length;
+    if (name === undefined) return;
+    const line = this.#claims.get(name);
+    line?.delete(ticket);
+    if (line?.size === 0) this.#claims.delete(name);
   }
 
   #requireRoom(): void {

@@ -20,7 +20,8 @@ export interface KernelLocks {
 }
 
 /** The last is of Node's permission model. */
-const WITHOUT_PROGRAM = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ERR_ACCESS_DENIED']);
+const WITHOUT_PROGRAM =
+  new Set(['ENOENT', 'ENOTDIR', 'ELOOP', 'EACCES', 'EPERM', 'ERR_ACCESS_DENIED']);
 
 /**
  * False only if another has a lock that is in the way. Throws for what may pass, such as a lack of

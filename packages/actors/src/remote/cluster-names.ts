@@ -4,7 +4,8 @@
  * CLUSTER-NAME-1 (CLUSTER-C6): an actor has a name while its node holds the name's lease for
  *   certain. Who lost that has the name again as soon as it is free.
  * CLUSTER-NAME-2 (CLUSTER-C5): a registration ends: with the name, when another actor turns out to
- *   have it, or after the time of an ask: then nobody can decide. One that fails leaves the line.
+ *   have it, or after the time of an ask: then nobody can decide. One that fails leaves the line,
+ *   unless its node has lost this name's lease before.
  * CLUSTER-NAME-3: a name is free when its actor has ended for good, its node is gone, or the name
  *   was taken from it.
  */
@@ -56,9 +57,8 @@ export class ClusterNames {
     const known = this.#claims.get(name);
     const claim = known ?? new NameClaim(this.#parts, name, () => this.#claims.delete(name));
     this.#claims.set(name, claim);
-    const registered = claim.register(actor);
     if (known === undefined) void claim.tenancy.contend();
-    return registered;
+    return claim.register(actor);
   }
 
   /** Takes a name from an actor of this node that has it. */
@@ -149,6 +149,11 @@ class NameClaim implements Tenant {
     this.#settle?.(undefined);
   }
 
+  leftLine(): void {
+    if (this.#actor === undefined) this.#end();
+    else void this.tenancy.contend();
+  }
+
   evict(): void {
     this.#parts.whereabouts.withdraw(this.#key);
   }
@@ -165,7 +170,7 @@ class NameClaim implements Tenant {
   #fail(error: ActorsError): void {
     this.#actor = undefined;
     this.#settle?.(error);
-    if (!this.#wasHeld) this.#end();
+    if (!this.#wasHeld) this.tenancy.leaveLine();
   }
 
   #taken(): ActorsError {

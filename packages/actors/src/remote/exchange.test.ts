@@ -258,13 +258,23 @@ test('a singleton that finds no block to start in starts when there is one', asy
 test('CLUSTER-NAME-2: a registration that fails leaves the line for the lease', async () => {
   const { link, system } = near();
   const signals: (AbortSignal | undefined)[] = [];
-  link.lease = (_?: string, signal?: AbortSignal) => new Promise(() => void signals.push(signal));
+  const refusals: (() => void)[] = [];
+  link.lease = (_name?: string, signal?: AbortSignal) => new Promise((_, reject) => {
+    signals.push(signal);
+    refusals.push(reject);
+  });
   const failure = system.registerInCluster('one', system.spawn(0, Total)).catch(String);
   await system.settle();
   expect(signals.map((signal) => signal?.aborted)).toEqual([false]);
   await system.time.run(6_000);
   expect(await settled(system, failure)).toMatch('has not decided');
+  system.registerInCluster('one', system.spawn(0, Total)).catch(String);
+  await system.settle();
+  // While the first call has not ended, the next registration takes no second place.
   expect(signals.map((signal) => signal?.aborted)).toEqual([true]);
+  for (const refuse of refusals) refuse();
+  await system.settle();
+  expect(signals.map((signal) => signal?.aborted)).toEqual([true, false]);
 });
 
 test('actors of a node that is gone end, though no heap is free for their mail', async () => {

@@ -39,7 +39,7 @@ export class Leases {
 
   /**
    * Resolves when this node holds the lease; undefined if the system stops before, or the signal
-   * says so.
+   * has ended the wait.
    * @param lost called at most once, and not after `release`; perhaps before this resolves
    */
   async take(name: string, lost: () => void, signal?: AbortSignal): Promise<Lease | undefined> {
@@ -47,7 +47,7 @@ export class Leases {
     while (isWanted()) {
       try {
         const lease = await this.#lease(name, signal);
-        if (!isWanted()) this.release(lease);
+        if (this.#isClosed) this.release(lease);
         else {
           this.#admit(lease, { lost, untilMs: Infinity });
           return lease;

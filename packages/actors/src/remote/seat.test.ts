@@ -114,3 +114,19 @@ test('ACTORS_OPTION_INVALID: a node that cannot have a seat frees its storage', 
   await run(1_000);
   expect(await lock).toMatchObject({ kind: 'taken' });
 });
+
+test('CONSENSUS-6: who has given up its wait for a lease is passed over', async () => {
+  const { time, a, b } = await seats('a', 'b');
+  const first = a.seat.lease('one');
+  await time.run(500);
+  const patience = new AbortController();
+  const givenUp = b.seat.lease('one', patience.signal).catch(String);
+  await time.run(500);
+  patience.abort('enough');
+  await time.run(500);
+  void (await first).release();
+  const next = a.seat.lease('one');
+  await time.run(500);
+  expect(await givenUp).toBe('enough');
+  expect((await next).epoch).toBe(2);
+});

@@ -23,7 +23,7 @@ import { missing } from './told-exit.js';
 import type { ToldExit } from './told-exit.js';
 
 /** Before a holder that did not start an actor is asked again; it doubles while that is full. */
-const RETRY_MS = Object.freeze({ min: 100, max: 3_200 });
+const RETRY_MS = Object.freeze({ min: 100, max: 1_000 });
 
 export interface ShardRoutesParts {
   readonly thread: ActorThread;

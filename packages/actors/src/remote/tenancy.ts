@@ -18,6 +18,8 @@ export interface Tenant {
   evict(): void;
   /** Resolves when the tenant has ended in its time. */
   end(): Promise<void>;
+  /** The place in line is given up, as `leaveLine` has asked. */
+  leftLine?(): void;
 }
 
 /** See the file's header. */
@@ -25,9 +27,9 @@ export class Tenancy {
   readonly #leases: Leases;
   readonly #name: string;
   readonly #tenant: Tenant;
-  readonly #resignation = new AbortController();
   #lease: Lease | undefined;
-  #isWaiting = false;
+  #wait: AbortController | undefined;
+  #isResigned = false;
   #isLeaving = false;
 
   /** @param name of the lease */
@@ -39,16 +41,16 @@ export class Tenancy {
 
   /** Waits for the lease, in the order of all nodes' calls. */
   async contend(): Promise<void> {
-    if (this.#isWaiting || this.#lease !== undefined) return;
-    this.#isWaiting = true;
-    const { signal } = this.#resignation;
+    if (this.#isResigned || this.#wait !== undefined || this.#lease !== undefined) return;
+    const { signal } = this.#wait = new AbortController();
     let lease: Lease | undefined;
     do lease = await this.#leases.take(this.#name, () => this.#lost(), signal);
     while (lease?.isHeld() === false);
-    this.#isWaiting = false;
+    this.#wait = undefined;
     this.#lease = lease;
+    if (lease === undefined && signal.aborted) this.#tenant.leftLine?.();
     if (lease === undefined) return;
-    if (this.#isLeaving || signal.aborted) this.release();
+    if (this.#isLeaving) this.release();
     else this.#tenant.begin(lease);
   }
 
@@ -59,9 +61,14 @@ export class Tenancy {
     if (lease !== undefined) this.#leases.release(lease);
   }
 
-  /** As `release`, and for good: also a place in line is given up. */
+  /** The lease may come all the same, and the tenant begin (CONSENSUS-6). */
+  leaveLine(): void {
+    this.#wait?.abort();
+  }
+
+  /** As `release`, and for good. */
   resign(): void {
-    this.#resignation.abort();
+    this.#isResigned = true;
     this.release();
   }
 

@@ -110,3 +110,14 @@ it('a withdrawal does not search its list of epochs for each lease', () => {
   expect(state.save().leases).toHaveLength(100);
   expect(looks).toBeLessThan(500);
 });
+
+it('CONSENSUS-6: a claim that its cancel has overtaken is none, in a snapshot neither', () => {
+  const [state, other] = [new GroupState(), new GroupState()];
+  const terms =
+    { kind: 'acquire', boot: 1, ticket: 1, name: 'x', leaseMs: 9, waitersMax: 9 } as const;
+  state.apply({ kind: 'cancel', node: 'a', boot: 1, ticket: 2, name: 'x', claim: 1 });
+  for (const node of ['a', 'b']) state.apply({ ...terms, node });
+  other.apply({ ...terms, node: 'a' });
+  other.restore(state.save());
+  expect(other.claimants().map(({ node }) => node)).toEqual(['b']);
+});

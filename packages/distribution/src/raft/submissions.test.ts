@@ -45,3 +45,17 @@ it.each([['slow', 0], ['lost', 2]])('SUBMISSIONS-1: of a %s backlog, %i go again
   for (const ticket of how === 'slow' ? [1, 2, 3] : [1, 3]) submissions.done(ticket);
   expect(submissions.due('b')).toHaveLength(n);
 });
+
+it('CONSENSUS-6: a claim that is taken back gets no lease, and leaves its room', () => {
+  const { clock } = virtualTime();
+  const submissions =
+    new Submissions({ clock, commandBytesMax: 9, pendingMax: 1, leaseWaitersMax: 1 });
+  const caller = { resolve: () => 0, reject: () => 0 };
+  submissions.begin({ node: 'a', boot: 1 });
+  for (const claim of [1, 3]) {
+    submissions.add({ kind: 'acquire', name: 'x', leaseMs: 1, waitersMax: 1 }, caller);
+    expect(submissions.cancel('x', caller)).toBe(true);
+    expect([submissions.grant(claim, 1), submissions.hasClaims]).toEqual([false, false]);
+    submissions.settleDone(claim + 1, 0);
+  }
+});

@@ -181,6 +181,16 @@ const leaseCases: readonly ConformanceCase<ConsensusSubject>[] = [
     await first.release();
     assert.ok((await next).isHeld(), 'those that gave up are not in its way');
   }, ({ aborts }) => aborts === true),
+  withConsensus('CONSENSUS-6: a signal that meets the lease on its way loses none', async (c) => {
+    const patience = new AbortController();
+    const first = await c.lease('singleton');
+    const second = c.lease('singleton', patience.signal).then((own) => own.release(), String);
+    const third = c.lease('singleton');
+    const released = first.release();
+    patience.abort();
+    await Promise.all([released, second]);
+    assert.ok((await third).isHeld());
+  }),
   withConsensus('CONSENSUS-5: stop refuses those that wait for a lease', async (consensus) => {
     await consensus.lease('singleton');
     const waiting = consensus.lease('singleton');

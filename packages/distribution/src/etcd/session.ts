@@ -132,11 +132,12 @@ export class Session {
     const answer = await this.#options.gateway.call<Kept>('/v3/lease/keepalive', { ID: grant.id });
     if (answer.kind !== 'done') return false;
     // Without a time to live it is gone.
-    if (answer.body.result.TTL === undefined || this.#grant !== grant) this.lose(grant);
-    else {
-      grant.extend(untilMs);
-      this.#options.granted();
+    if (answer.body.result.TTL === undefined || this.#grant !== grant) {
+      this.lose(grant);
+      return false;
     }
+    grant.extend(untilMs);
+    this.#options.granted();
     return true;
   }
 }

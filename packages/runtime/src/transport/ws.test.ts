@@ -130,7 +130,7 @@ describe('wsTransport against peers that misbehave', () => {
     (await accepted).close();
     await expect(server.closed).resolves.toBe(undefined);
     const errors = destroy.mock.calls.flat();
-    expect(errors).toContainEqual(expect.objectContaining({ code: 'RUNTIME_CONNECTION_CLOSED' }));
+    expect(errors).toContainEqual(new Error('no close within 20 ms'));
   });
 
   it.each<[string, (stranger: WebSocket) => void]>([

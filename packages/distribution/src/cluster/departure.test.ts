@@ -1,6 +1,8 @@
 /** Nodes that leave while machines or links fail. */
 import { expect, it, vi } from 'vitest';
 import { started } from '../fixtures/cluster-machines.js';
+import { Departure } from './departure.js';
+import type { DepartureParts } from './departure.js';
 
 vi.setConfig({ testTimeout: 30_000 });
 
@@ -135,4 +137,15 @@ it.each([0, 20, 100])('DEPARTURE-3: the only voter is stopped %i ms into its lea
   await machines.time.run(ms);
   await machines.pass(Promise.all([a.stop(), left]), LEAVE_MS);
   expect(await machines.pass(b.consensus.propose(Uint8Array.of(1)))).toBeGreaterThan(0);
+});
+
+it('DEPARTURE-2: it stops by itself also if a later call finds its vote needed again', async () => {
+  const mayGo = [true, false, true];
+  const fail = vi.fn<DepartureParts['fail']>();
+  const farewell = { wait: async () => mayGo.shift() };
+  const parts = { farewell, fail, onOver: () => undefined, options: {}, start: {} };
+  const departure = new Departure(parts as unknown as DepartureParts); // the leave is decided
+  departure.end('left');
+  await expect(departure.leave()).rejects.toMatchObject(NO_QUORUM);
+  expect(fail.mock.calls).toMatchObject([[{ code: 'DISTRIBUTION_STOPPED' }]]);
 });

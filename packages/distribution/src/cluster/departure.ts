@@ -34,6 +34,8 @@ export class Departure {
   /** A call of `leave` will stop the node. */
   #isLeaving = false;
   #isLingering = false;
+  /** `#linger` runs. It leaves the end to a call of `leave`, and begins anew if that fails. */
+  #isWaiting = false;
   #isOver = false;
   #wake: () => void = () => undefined;
   #left: Promise<void> | undefined;
@@ -103,9 +105,11 @@ export class Departure {
 
   /** See DEPARTURE-2. */
   async #linger(): Promise<void> {
-    if (this.#isLingering) return;
+    if (this.#isWaiting) return;
+    this.#isWaiting = true;
     this.#isLingering = true;
     while (!(await this.#parts.farewell.wait()));
+    this.#isWaiting = false;
     if (!this.#isLeaving) this.#fail();
   }
 

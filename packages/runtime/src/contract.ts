@@ -141,7 +141,7 @@ export interface Storage {
   list(prefix: string): Promise<readonly string[]>;
   /**
    * Opens or creates a log. A torn record at the end is no part of it.
-   * @throws RuntimeError RUNTIME_LOG_CORRUPT if a record before the end fails its checksum,
+   * @throws RuntimeError RUNTIME_LOG_CORRUPT if a record known to be synced fails its checksum,
    *   RUNTIME_LOG_OPEN if the log is open already.
    */
   openLog(name: string): Promise<Log>;

@@ -8,6 +8,7 @@ import { crashCases } from '../testing/storage-crashes.js';
 import type { StorageSubject } from '../testing/storage-scene.js';
 import { directFile } from './direct-file.js';
 import type { Files, OpenMode } from './files.js';
+import { BLOCK_BYTES } from './open-file.js';
 import type { OpenFile } from './open-file.js';
 import { LOG_HEADER_BYTES, RECORD_HEADER_BYTES, writeRecord } from './log-format.js';
 import { storageOn } from './node-storage.js';
@@ -376,7 +377,7 @@ describe('a crash at any call', () => {
     const header = Buffer.alloc(LOG_HEADER_BYTES);
     await file.read(header, 0);
     writeRecord(record, bytes(NEW), { salt: header.readUInt32LE(8), index: 1, batchStart: 1 });
-    await file.write(record, await file.size());
+    await file.write(record, LOG_HEADER_BYTES + RECORD_HEADER_BYTES + OLD.length);
     expect(await records(await open())).toEqual([OLD, NEW]);
     disk.restart(seededRandom(1));
     expect(await records(await open())).toEqual([OLD, NEW]);
@@ -437,6 +438,45 @@ describe('a crash at any call', () => {
     await log.close();
     disk.restart(seededRandom(1));
     await (await storage.openLog('log')).close();
+  });
+});
+
+/** Opens a log with each of its blocks lost in turn: the fewest records where it is not refused. */
+async function fewestWithBlockLost(disk: ForgetfulDisk): Promise<number> {
+  const file = await disk.open('/root/log', 'update');
+  const whole = new Uint8Array(await file.size());
+  await file.read(whole, 0);
+  let fewest = Infinity;
+  for (let at = 0; at < whole.length; at += BLOCK_BYTES) {
+    await file.write(whole.slice().fill(0, at, at + BLOCK_BYTES), 0);
+    const { length } = await storageOn(disk, { root: '/root' }).openLog('log').catch((error) => {
+      if ((error as { code?: string }).code !== 'RUNTIME_LOG_CORRUPT') throw error;
+      return { length: Infinity };
+    });
+    fewest = Math.min(fewest, length);
+  }
+  return fewest;
+}
+
+describe.each([false, true])('a block that is lost (direct writes: %s)', (isDirect) => {
+  it.each<[string, (log: Log) => unknown, number]>([
+    ['only the last batch after a crash', () => undefined, 1],
+    ['nothing after a truncate', (log) => log.truncate(log.length - 1), 0],
+    ['nothing after a close', (log) => log.close(), 0],
+    ['nothing after both at once', (log) => Promise.all([log.truncate(9), log.close()]), 0],
+  ])('has the log refused, or takes %s', async (_what, end, takenMax) => {
+    // The seventeenth record ends with the first block.
+    for (let batches = 15; batches < 40; batches += 1) {
+      const disk = new ForgetfulDisk({ isDirect });
+      const log = await storageOn(disk, { root: '/root' }).openLog('log');
+      while (log.length < batches) {
+        log.append(bytes('r'.repeat(240 - RECORD_HEADER_BYTES)));
+        await log.sync();
+      }
+      await end(log);
+      disk.restart(seededRandom(batches));
+      expect([log.length - takenMax, log.length]).toContain(await fewestWithBlockLost(disk));
+    }
   });
 });
 

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 
 import { seededRandom } from '../random.js';
-import { BLOCK_BYTES, directFile } from './direct-file.js';
+import { directFile } from './direct-file.js';
+import { BLOCK_BYTES } from './open-file.js';
 
 const SIZE_BYTES = 4 * 1_024 * 1_024;
 const close = async (): Promise<void> => undefined;

@@ -5,10 +5,9 @@
  * that is written again keeps its bytes before the new ones, so a crash that leaves each sector old
  * or new harms nothing that was synced; (3) `window` has the file's bytes from `start` to `end`.
  */
+import { BLOCK_BYTES } from './open-file.js';
 import type { OpenFile } from './open-file.js';
 
-/** A multiple of the sectors of disks. */
-export const BLOCK_BYTES = 4_096;
 /** Of one call at most. */
 const WINDOW_BYTES = 1_048_576;
 

@@ -8,7 +8,8 @@ import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 import { nodeClock } from '../clock.js';
-import { BLOCK_BYTES, directFile, pageAligned } from './direct-file.js';
+import { directFile, pageAligned } from './direct-file.js';
+import { BLOCK_BYTES } from './open-file.js';
 import type { OpenFile } from './open-file.js';
 import { quickWrites } from './quick-writes.js';
 import type { Writes } from './quick-writes.js';

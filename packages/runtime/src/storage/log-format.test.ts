@@ -95,8 +95,8 @@ describe('scanLog', () => {
       const record = offsets.findLastIndex((offset) => offset <= at);
       await expect(scanLog('log', sourceOf(damaged(bytes, at)))).rejects.toMatchObject({
         code: 'RUNTIME_LOG_CORRUPT',
-        message: `log: record ${record} at byte ${offsets[record]} fails its check, and records `
-          + 'that were synced after it are intact',
+        message: `log: record ${record} at byte ${offsets[record]} fails its check, and what `
+          + 'follows shows that it had been synced',
       });
     }
   });

@@ -13,9 +13,14 @@
  * is replaced whole. The salt is random, so that no bytes within a torn payload, whoever chose
  * them, pass for a later record. Both indices are stored XOR the salt, or a payload of small
  * integers would look like a header at every word, and each would cost a checksum.
+ *
+ * A disk loses whole blocks, and the last one may hold many batches. So the block after it begins
+ * with a witness: an empty record whose two indices say how many records had been synced when it
+ * was written. It counts as a later batch, and never lies where that record does (decision 0053).
  */
 import { RuntimeError } from '../errors.js';
 import { crc32c } from './crc32c.js';
+import { BLOCK_BYTES } from './open-file.js';
 
 const LOG_MAGIC = new TextEncoder().encode('GLOG0003');
 export const LOG_HEADER_BYTES = 16;
@@ -25,6 +30,7 @@ export const RECORD_BYTES_CEILING: number = 2 ** 30;
 
 const CHECKED_HEADER_BYTES = 12;
 const SEARCH_BYTES = 65_536;
+const NO_PAYLOAD = new Uint8Array();
 
 /** Random access to bytes that do not change. */
 export interface ByteSource {
@@ -94,6 +100,16 @@ export function writeRecord(target: Uint8Array, payload: Uint8Array, place: Reco
   return RECORD_HEADER_BYTES + payload.length;
 }
 
+/** Where the witness begins, of a log whose records end at `endOffset`. */
+export function witnessOffset(endOffset: number): number {
+  return endOffset - endOffset % BLOCK_BYTES + BLOCK_BYTES;
+}
+
+/** Writes one at the start of `target`. @param synced records that are on stable storage */
+export function writeWitness(target: Uint8Array, salt: number, synced: number): void {
+  writeRecord(target, NO_PAYLOAD, { salt, index: synced, batchStart: synced });
+}
+
 /** The record with `index` at `offset`, if it is whole and passes its check. */
 export async function readRecord(
   source: ByteSource,
@@ -152,7 +168,7 @@ export async function scanLog(name: string, source: ByteSource): Promise<LogCont
     if (record === undefined) {
       if (!await hasLaterBatch(source, endOffset, place)) break;
       const message = `${name}: record ${offsets.length} at byte ${endOffset} fails its check, and `
-        + 'records that were synced after it are intact';
+        + 'what follows shows that it had been synced';
       throw new RuntimeError('RUNTIME_LOG_CORRUPT', message);
     }
     offsets.push(endOffset);

@@ -4,15 +4,17 @@
  * Invariants: (1) record i is at `offsets[i]` of the file, or in `writing`, or in `pending`, in
  * this order; (2) a batch is written only when the one before it is on stable storage; (3) after a
  * write or sync has failed nothing more is written, since nobody knows what is on the disk; (4)
- * after the last record there is nothing, or zeros up to the end of the file, or what was found
- * there. That goes before the first write and no earlier: who refuses the log leaves it whole.
+ * after the last record there are zeros and one witness (log-format.ts), or what was found there.
+ * That goes before the first write and no earlier: who refuses the log leaves it whole.
  */
 import assert from 'node:assert/strict';
 
 import type { Log, LogRecord } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import { LogBatch } from './log-batch.js';
-import { LOG_HEADER_BYTES, readRecord, RECORD_HEADER_BYTES, scanLog } from './log-format.js';
+import {
+  LOG_HEADER_BYTES, readRecord, RECORD_HEADER_BYTES, scanLog, witnessOffset, writeWitness,
+} from './log-format.js';
 import type { ByteSource, LogContents } from './log-format.js';
 import type { OpenFile } from './open-file.js';
 import type { StorageLimits } from './options.js';
@@ -71,7 +73,7 @@ class NodeLog implements Log {
   #endOffset: number;
   /** Up to where the file was written. */
   #size: number;
-  #hasTornEnd: boolean;
+  #isAsFound = true;
   #writing = new LogBatch();
   #pending = new LogBatch();
   #queuedSync: Promise<void> | undefined;
@@ -85,8 +87,7 @@ class NodeLog implements Log {
     this.#salt = contents.salt;
     this.#offsets = contents.offsets;
     this.#endOffset = contents.endOffset;
-    this.#size = contents.endOffset;
-    this.#hasTornEnd = size > contents.endOffset;
+    this.#size = size;
   }
 
   get length(): number {
@@ -173,19 +174,31 @@ class NodeLog implements Log {
   async #writeBatch(): Promise<void> {
     const batch = this.#pending;
     if (batch.sizeBytes === 0) return;
-    if (this.#hasTornEnd) await this.#cutEnd();
+    if (this.#isAsFound) await this.#cutEnd();
     const end = this.#endOffset + batch.sizeBytes;
     const growth = Math.min(Math.max(end, GROWTH_BYTES.min), GROWTH_BYTES.max);
-    const isPadded = end > this.#size && batch.sizeBytes <= PADDED_BYTES_MAX;
-    const bytes = batch.padded(isPadded ? growth : 0);
-    this.#size = Math.max(this.#size, this.#endOffset + bytes.length);
+    const isPadded = witnessOffset(end) >= this.#size && batch.sizeBytes <= PADDED_BYTES_MAX;
     this.#pending = this.#writing;
     this.#writing = batch;
-    await this.#parts.file.write(bytes, this.#endOffset);
+    await this.#parts.file.write(this.#witnessed(batch, isPadded ? growth : 0), this.#endOffset);
     await this.#parts.file.sync();
     for (const offset of batch.offsets) this.#offsets.push(this.#endOffset + offset);
     this.#endOffset = end;
     batch.truncate(0);
+  }
+
+  /** What is to follow the stored records: a batch, their witness, and so many zeros. */
+  #witnessed(batch: LogBatch, zeros: number): Uint8Array {
+    const at = witnessOffset(this.#endOffset + batch.sizeBytes) - this.#endOffset;
+    const bytes = batch.padded(at - batch.sizeBytes + RECORD_HEADER_BYTES + zeros);
+    writeWitness(bytes.subarray(at), this.#salt, this.#offsets.length);
+    this.#size = Math.max(this.#size, this.#endOffset + bytes.length);
+    return bytes;
+  }
+
+  async #writeWitness(): Promise<void> {
+    await this.#parts.file.write(this.#witnessed(new LogBatch(), 0), this.#endOffset);
+    await this.#parts.file.sync();
   }
 
   async #truncateNow(length: number): Promise<void> {
@@ -196,11 +209,13 @@ class NodeLog implements Log {
     this.#offsets.length = length;
     this.#endOffset = endOffset;
     await this.#cutEnd();
+    await this.#writeWitness();
   }
 
   async #cutEnd(): Promise<void> {
+    this.#isAsFound = false;
+    if (this.#size === this.#endOffset) return;
     this.#size = this.#endOffset;
-    this.#hasTornEnd = false;
     await this.#parts.file.truncate(this.#endOffset);
     await this.#parts.file.sync();
   }
@@ -222,16 +237,18 @@ class NodeLog implements Log {
     throw new RuntimeError('RUNTIME_LOG_CORRUPT', message);
   }
 
-  /** A closed log ends with its last record; not synced, since zeros do no harm. */
-  async #cutZeros(): Promise<void> {
-    if (!this.#hasTornEnd) await this.#parts.file.truncate(this.#endOffset);
+  /** A closed log ends with a witness of all records. The cut needs no sync: zeros do no harm. */
+  async #finish(): Promise<void> {
+    if (this.#isAsFound) return;
+    await this.#writeWitness();
+    await this.#parts.file.truncate(witnessOffset(this.#endOffset) + RECORD_HEADER_BYTES);
   }
 
   async #closeNow(): Promise<void> {
     try {
       if (this.#failure === undefined) {
         await this.#sync();
-        await this.#serial.run(() => this.#guard(() => this.#cutZeros()));
+        await this.#serial.run(() => this.#guard(() => this.#finish()));
       }
     } finally {
       const { name, file, onClose } = this.#parts;

@@ -48,17 +48,24 @@ async function damage(path: string, at: number): Promise<void> {
   await handle.close();
 }
 
+/** Cuts a closed log within its last record. */
+async function tear(path: string): Promise<void> {
+  const beforeWitness = (await readFile(path)).subarray(0, -16);
+  await truncate(path, beforeWitness.findLastIndex((byte) => byte !== 0));
+}
+
 const fail = (): Promise<never> => Promise.reject(new Error('EIO'));
 
 describe('nodeStorage after a failure', () => {
   it('leaves a damaged end on the disk until the next write', async () => {
     const path = await writeLog([['first', 'x'.repeat(9_000)]]);
+    await tear(path);
     await damage(path, 33);
     const damaged = await readFile(path);
     await writeLog([[]]);
     expect((await readFile(path)).equals(damaged)).toBe(true);
     await writeLog([['other']]);
-    expect(await readFile(path)).toHaveLength(16 + 16 + 'other'.length);
+    expect(await readFile(path)).toHaveLength(4_096 + 16);
   });
 
   it('LOG-1: syncs the folders that an attempt before has made', async () => {
@@ -85,7 +92,9 @@ describe('nodeStorage after a failure', () => {
     await expect(records(log)).rejects.toMatchObject({ code: 'RUNTIME_STORAGE_FAILED' });
     file.read = () => log.close().then(fail);
     await expect(records(log)).rejects.toMatchObject({ code: 'RUNTIME_LOG_CLOSED' });
-    expect(await readFile(path)).toHaveLength(16 + 2 * 17);
+    const later = await nodeStorage({ root }).openLog('log');
+    expect(await records(later)).toEqual(['a', 'b']);
+    await later.close();
   });
 });
 
@@ -127,7 +136,7 @@ describe('nodeStorage', () => {
 
   it('cuts off a torn record when a log is opened', async () => {
     const path = await writeLog([['a', 'b'], ['c']]);
-    await truncate(path, (await readFile(path)).length - 1);
+    await tear(path);
     const log = await nodeStorage({ root }).openLog('log');
     expect(await records(log)).toEqual(['a', 'b']);
     log.append(bytes('C'));
@@ -153,7 +162,7 @@ describe('nodeStorage', () => {
     log.append(other);
     await log.close();
     const path = join(root, 'own');
-    await truncate(path, (await readFile(path)).length - 1);
+    await tear(path);
     const again = await nodeStorage({ root }).openLog('own');
     expect(again.length).toBe(0);
     await again.close();

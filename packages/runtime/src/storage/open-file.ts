@@ -1,3 +1,6 @@
+/** A multiple of the sectors of disks. */
+export const BLOCK_BYTES = 4_096;
+
 /** An open file. */
 export interface OpenFile {
   readonly size: () => Promise<number>;

@@ -14,13 +14,13 @@ import { Leases } from './leases.js';
 import type { Peer, StandIn } from './peer.js';
 import type { ActorRequest } from './request.js';
 import { ShardHolder } from './shard-holder.js';
-import type { ShardHolderParts } from './shard-holder.js';
 import { ShardRoutes } from './shard-routes.js';
 import type { ShardRoutesParts } from './shard-routes.js';
+import type { ShardTenureParts } from './shard-tenure.js';
 import type { ToldExit } from './told-exit.js';
 
 export type ClusterActorsParts =
-  Omit<ShardHolderParts & ShardRoutesParts & ClusterWideParts, 'leases'> & {
+  Omit<ShardTenureParts & ShardRoutesParts & ClusterWideParts, 'leases'> & {
     readonly lease: Consensus['lease'];
   };
 
@@ -70,7 +70,9 @@ export class ClusterActors {
       case FrameKind.host: this.shards.hosted(peer, frame); return true;
       case FrameKind.shard: this.routes.held(peer, frame); return true;
       case FrameKind.close: this.routes.closing(peer, frame); return true;
-      case FrameKind.closed: this.shards.closed(peer, frame); return true;
+      case FrameKind.closed:
+      case FrameKind.stragglers:
+      case FrameKind.successor: this.shards.receive(peer, frame); return true;
       case FrameKind.key:
         if (frame.detail !== 0) return this.once.receive(peer, frame);
         this.routes.import(peer, frame);

@@ -59,7 +59,7 @@ export const FrameKind = Object.freeze({
   located: 20,
   /** The sender hosts sharded actors of the type that the payload names; `detail` 0: no more. */
   host: 21,
-  /** It holds shard `detail` of the type in the lease's epoch. */
+  /** It holds shard `detail` of the type in the lease's epoch; `fromLow` 1: beside stragglers. */
   shard: 22,
   /** It gives that shard up, and wants no more mail for its actors. */
   close: 23,
@@ -77,8 +77,12 @@ export const FrameKind = Object.freeze({
   unlinked: 29,
   /** As `link`, to what `spawn` has started as `number`. Without an actor: to nobody any more. */
   tether: 30,
+  /** The sender has stragglers in a shard. In answer to `successor`: with its epoch, rest: keys. */
+  stragglers: 31,
+  /** The sender has that shard's lease now, in the epoch, and asks who they are. */
+  successor: 32,
   /** This word and a payload: another `tell` with the head of the one before, which has no rest. */
-  repeat: 31,
+  repeat: 33,
 });
 
 /** One frame. What its kind does not use is 0. */
@@ -104,7 +108,7 @@ export function isRequest({ kind }: Frame): boolean {
   return kind === FrameKind.spawn || kind === FrameKind.find || kind === FrameKind.open;
 }
 
-/** Where `located`, `shard`, `close` and `closed` have the epoch of a lease. */
+/** Where `located` and the frames about a shard have the epoch of a lease. */
 export function epochFields(epoch: number): Pick<Frame, 'number' | 'fromHigh'> {
   const [number, fromHigh] = splitEpoch(epoch);
   return { number, fromHigh };

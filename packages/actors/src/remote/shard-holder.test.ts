@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import type { Frame } from './frame.js';
 import type { Peer } from './peer.js';
 import { ShardHolder } from './shard-holder.js';
-import type { ShardHolderParts } from './shard-holder.js';
 import { SHARDS } from './shard-map.js';
+import type { ShardTenureParts } from './shard-tenure.js';
 
 /** Looks that one more host of one type costs, and a change of members, at a node that has none. */
 function looks(types: number, nodes: number): { readonly host: number; readonly change: number } {
@@ -16,7 +16,7 @@ function looks(types: number, nodes: number): { readonly host: number; readonly 
     },
   });
   const parts = { self: { id: 'self' }, peers: () => [] };
-  const holder = new ShardHolder(parts as unknown as ShardHolderParts); // it gets no shard
+  const holder = new ShardHolder(parts as unknown as ShardTenureParts); // it gets no shard
   const tell = (node: number, type: number): void => holder.hosted(
     counted({ id: `node ${node}`, state: 'alive' }) as Peer,
     { detail: 1, payload: new TextEncoder().encode(`type ${type}`) } as Frame);

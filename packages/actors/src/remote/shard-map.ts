@@ -34,6 +34,21 @@ export function homeOf(type: string, shard: number, nodes: Iterable<string>): st
   return home;
 }
 
+/** Keys as four bytes each. */
+export function digestOf(keys: readonly string[]): Uint8Array {
+  const view = new DataView(new ArrayBuffer(4 * keys.length));
+  for (const [at, key] of keys.entries()) view.setUint32(4 * at, hashOf(key), true);
+  return new Uint8Array(view.buffer);
+}
+
+/** A test that the keys of a digest pass, and for each of them one in 2²⁵ of its shard's others. */
+export function keysIn(digest: Uint8Array): (key: string) => boolean {
+  const view = new DataView(digest.buffer, digest.byteOffset, digest.length);
+  const hashes = new Set<number>();
+  for (let at = 0; at < digest.length; at += 4) hashes.add(view.getUint32(at, true));
+  return (key) => hashes.has(hashOf(key));
+}
+
 function hashOf(text: string): number {
   let hash = FNV_OFFSET;
   for (let at = 0; at < text.length; at++)

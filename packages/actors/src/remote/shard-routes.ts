@@ -39,6 +39,10 @@ interface Holder {
   readonly epoch: number;
   /** False while it gives the shard up. */
   isOpen: boolean;
+  /** True until it has said that no straggler of a holder before is left (SHARD-7). */
+  isShared: boolean;
+  /** Of the actors before it, where their own is not heard of. */
+  readonly exit: ToldExit;
 }
 
 interface Route {
@@ -107,18 +111,17 @@ export class ShardRoutes {
     return true;
   }
 
-  /** A node holds a shard. */
+  /** A node holds a shard. Actors of a holder before have ended, unless they may be stragglers. */
   held(peer: Peer, frame: Frame): void {
     const route = this.#routeOf(decodeUtf8(frame.payload), frame.detail);
+    if (route === undefined) return;
     const epoch = epochIn(frame);
-    if (route === undefined || epoch <= (route.holder?.epoch ?? 0)) return;
-    const isMoved = route.holder?.isOpen === false;
-    const exit = missing(isMoved ? 'shutdown' : 'nodeLost', 'it has moved');
-    route.holder = { peer, epoch, isOpen: true };
+    if (epoch > (route.holder?.epoch ?? 0)) this.#move(route, peer, epoch);
+    const { holder } = route;
+    if (holder?.epoch !== epoch || !holder.isShared) return;
+    holder.isShared = frame.fromLow === 1;
     for (const { standIns } of route.targets.values()) for (const standIn of standIns) {
-      const isAsked = this.#asked.delete(standIn);
-      if (standIn.actor !== undefined) this.#parts.unbind(standIn, exit);
-      else if (isAsked) this.#parts.requests.forget(standIn);
+      if (standIn.isMoving && !holder.isShared) this.#parts.unbind(standIn, holder.exit);
       this.look(standIn);
     }
   }
@@ -154,6 +157,15 @@ export class ShardRoutes {
     const standIn = known?.value ?? this.#parts.standIns.reserve(peer, behaviour);
     if (known?.value === undefined) this.#adopt(standIn, type, key);
     peer.keys.set(idKey(low, high), standIn);
+  }
+
+  #move(route: Route, peer: Peer, epoch: number): void {
+    const exit = missing(route.holder?.isOpen === false ? 'shutdown' : 'nodeLost', 'it has moved');
+    route.holder = { peer, epoch, exit, isOpen: true, isShared: true };
+    for (const { standIns } of route.targets.values()) for (const standIn of standIns) {
+      standIn.isMoving = standIn.actor !== undefined;
+      if (this.#asked.delete(standIn)) this.#parts.requests.forget(standIn);
+    }
   }
 
   #adopt(standIn: StandIn, type: string, key: string): void {

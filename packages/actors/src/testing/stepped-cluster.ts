@@ -35,7 +35,7 @@ export interface SteppedCluster {
   change(node: string, state: Neighbour['state']): void;
   /**
    * The node that holds a lease loses it, which nobody tells it. Leases are called
-   * `singleton/NAME`, `tree/NAME`, `name/NAME` and `shards/TYPE/NUMBER`.
+   * `singleton/NAME`, `tree/NAME`, `name/NAME`, `shards/TYPE/NUMBER` and that with `/stragglers`.
    */
   expire(lease: string): void;
 }

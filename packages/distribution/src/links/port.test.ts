@@ -195,13 +195,13 @@ describe('a port', () => {
     const { network, open, pass } = scene();
     const newer = { onFrame: () => undefined, onClose: () => undefined };
     await memoryTransport({ network }).listen('new', (connection) => {
-      connection.send(Uint8Array.from([2, 0x31, 0x36]));
+      connection.send(Uint8Array.from([2, 0x31, 0x37]));
       return newer;
     });
     await expect(pass((await open('a')).service('s').connect('new', NOBODY))).rejects
       .toMatchObject({
         message:
-          'cannot connect to new: it speaks version 16 of the protocol, this node version 15',
+          'cannot connect to new: it speaks version 17 of the protocol, this node version 16',
         cause: { code: 'DISTRIBUTION_PROTOCOL_DIFFERS' },
       });
   });

@@ -1,0 +1,111 @@
+/** The actors that one node has started in a shard, in one epoch. */
+import { idKey, indexOfId } from '../actor-id.js';
+import { ActorBlock } from '../layouts.js';
+import { waitingFor } from '../mail-account.js';
+import { Phase, Signal } from '../phases.js';
+import { placeActor } from '../spawn.js';
+import type { IdWords } from '../spawn.js';
+import type { ActorThread } from '../thread.js';
+import type { Placement } from '../worker-threads.js';
+
+const { scheduled } = ActorBlock.plain;
+const { owner, phase } = ActorBlock.word;
+/** Actors before those that have ended are looked for. */
+const SWEEP_AT = 64;
+
+export interface ShardActorsParts {
+  readonly thread: ActorThread;
+  readonly place: () => Placement;
+  /** As `IncomingMail.waiting`. */
+  readonly awaited: () => ReadonlyMap<number, number>;
+}
+
+/** A type of sharded actors. */
+export interface ShardedType {
+  readonly name: string;
+  readonly behaviour: number;
+}
+
+/** See the file's header. */
+export class ShardActors {
+  readonly #parts: ShardActorsParts;
+  readonly #type: ShardedType;
+  readonly #byKey = new Map<string, IdWords>();
+  readonly #dismissed = new Set<IdWords>();
+  #sweepAt = SWEEP_AT;
+
+  constructor(parts: ShardActorsParts, type: ShardedType) {
+    this.#parts = parts;
+    this.#type = type;
+  }
+
+  /**
+   * The actor of a key, started if it does not run; undefined while it ends.
+   * @throws ActorsError for want of room
+   */
+  open(key: string, epoch: number): IdWords | undefined {
+    const { thread, place } = this.#parts;
+    const known = this.#byKey.get(key);
+    if (known !== undefined && thread.isAlive(known.low, known.high)) {
+      const isEnding = thread.words[thread.blockOf(known.low) + phase] === Phase.terminating;
+      return isEnding ? undefined : known;
+    }
+    const bytes = thread.encode(key, () => `the key ${key} of ${this.#type.name}`);
+    const image = { behaviour: this.#type.behaviour, stateBytes: 0, bytes };
+    const own = placeActor(thread, image, { placement: place(), restartType: 0, parent: 0, epoch });
+    this.#byKey.set(key, own);
+    if (this.#byKey.size >= this.#sweepAt) this.#sweepAt = Math.max(SWEEP_AT, 2 * this.sweep());
+    return own;
+  }
+
+  /** Of all that had not ended at the last `sweep`. */
+  keys(): Iterable<string> {
+    return this.#byKey.keys();
+  }
+
+  /** Forgets those that have ended. @returns how many have not */
+  sweep(): number {
+    const { thread } = this.#parts;
+    const { words } = thread;
+    for (const [key, { low, high }] of this.#byKey) {
+      if (thread.isAlive(low, high)) continue;
+      const block = thread.blockOf(low);
+      const isFree = Atomics.load(words, block + phase) === Phase.free;
+      // Its worker returns its last mail before it lets go of the block.
+      if (!isFree || Atomics.load(words, block + owner) === 0) this.#byKey.delete(key);
+    }
+    return this.#byKey.size;
+  }
+
+  /** Shuts down those that have nothing to do. @returns the others' messages and turns */
+  dismissIdle(): number {
+    const { thread } = this.#parts;
+    const awaited = this.#parts.awaited();
+    let backlog = 0;
+    for (const own of this.#byKey.values()) {
+      if (this.#dismissed.has(own)) continue;
+      // In this order: a worker marks an actor as scheduled before it gives credits back.
+      const waiting = Math.max(0, waitingFor(thread, indexOfId(own.low)));
+      const busy = thread.words[thread.blockOf(own.low) + scheduled];
+      const work = waiting + busy + (awaited.get(idKey(own.low, own.high)) ?? 0);
+      if (work === 0) this.#dismiss(own);
+      else if (thread.isAlive(own.low, own.high)) backlog += work;
+    }
+    return backlog;
+  }
+
+  /** Shuts all down, whatever mail they have. */
+  dismissAll(): void {
+    for (const own of this.#byKey.values()) if (!this.#dismissed.has(own)) this.#dismiss(own);
+  }
+
+  kill(): void {
+    const { notices } = this.#parts.thread.mail;
+    for (const { low, high } of this.#byKey.values()) notices.signal(low, high, Signal.killed);
+  }
+
+  #dismiss(own: IdWords): void {
+    this.#dismissed.add(own);
+    this.#parts.thread.mail.notices.signal(own.low, own.high, Signal.shutdown);
+  }
+}

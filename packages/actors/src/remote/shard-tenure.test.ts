@@ -1,0 +1,133 @@
+/** Shards that move while some of their actors are busy. */
+import { expect, test } from 'vitest';
+import { actor } from '../behaviour.js';
+import type { ActorSystem } from '../contract/system.js';
+import { reply, u32, value } from '../kinds.js';
+import { steppedCluster } from '../testing/stepped-cluster.js';
+import { homeOf, shardOf } from './shard-map.js';
+
+let scene: Scene;
+
+export const Room = actor(import.meta.url, 'Room', {
+  init: (_self, key: string) => {
+    scene.lives.push(`+${key}`);
+    return key;
+  },
+  messages: { epoch: reply(u32), visit: reply(value<string>(), u32) },
+  receive: {
+    epoch: (self, message) => message.reply(self.epoch),
+    visit: async (self, message) => {
+      await scene.gate;
+      message.reply(await scene.epochOf(message.value, self));
+    },
+  },
+  terminate: ({ state }) => void scene.lives.push(`-${state}`),
+});
+
+const KEYS = Array.from({ length: 2_000 }, (_, n) => `key ${n}`);
+/** It goes to each node that comes. */
+const SHARD = KEYS.map(shardOf).find((shard) =>
+  homeOf('rooms', shard, 'bc') === 'c' && homeOf('rooms', shard, 'bcd') === 'd');
+const [BUSY = '', IDLE = ''] = KEYS.filter((key) => shardOf(key) === SHARD);
+const LEASE = `shards/rooms/${SHARD}`;
+
+/** Node a refers to rooms, which the others host. */
+class Scene {
+  readonly nodes = steppedCluster(['a'], { behaviours: [Room] });
+  readonly rooms = this.nodes.system('a').sharded('rooms', Room, { hosts: false });
+  readonly lives: string[] = [];
+  openGate: () => void = () => undefined;
+  readonly gate = new Promise<void>((resolve) => void (this.openGate = resolve));
+
+  epochOf(key: string, asker: Pick<ActorSystem, 'sharded'>): Promise<number> {
+    return asker.sharded('rooms', Room).of(key).ask.epoch();
+  }
+
+  async join(node: string): Promise<void> {
+    this.nodes.join(node).sharded('rooms', Room);
+    await this.pass();
+  }
+
+  async pass(ms = 500): Promise<void> {
+    for (let passed = 0; passed < ms; passed += 10) {
+      await this.nodes.settle();
+      await this.nodes.system('a').time.run(10);
+    }
+  }
+
+  /** What a promise gives within half a second. */
+  async soon<T>(promise: Promise<T>): Promise<T | undefined> {
+    let result: T | undefined;
+    promise.then((given) => (result = given), () => undefined);
+    await this.pass();
+    return result;
+  }
+
+  /** The number of the node that answers for a key. */
+  async nodeOf(key: string): Promise<number | undefined> {
+    const room = this.rooms.of(key);
+    return await this.soon(room.ask.epoch()) && room.id.node;
+  }
+}
+
+/** The shard has gone from b to c, without BUSY, which asks IDLE when the gate opens. */
+async function withStraggler(): Promise<{ readonly visit: Promise<number> }> {
+  scene = new Scene();
+  await scene.join('b');
+  await scene.nodeOf(IDLE);
+  const visit = scene.rooms.of(BUSY).ask.visit(IDLE);
+  await scene.soon(visit);
+  await scene.join('c');
+  return { visit };
+}
+
+test('SHARD-7, SHARD-8: a busy actor holds up its own key, and no other', async () => {
+  await withStraggler();
+  expect([await scene.nodeOf(IDLE), await scene.nodeOf(BUSY)]).toEqual([3, undefined]);
+  // This node has not been bound to the straggler.
+  const asked = scene.epochOf(BUSY, scene.nodes.system('c'));
+  expect(await scene.soon(asked)).toBe(undefined);
+  scene.openGate();
+  expect(await scene.soon(asked)).toBeGreaterThan(0);
+  expect(scene.lives.filter((life) => life.slice(1) === BUSY).map(([sign]) => sign))
+    .toEqual(['+', '-', '+']);
+});
+
+test('SHARD-7: it is answered from its own shard, also when that is to move on', async () => {
+  const { visit } = await withStraggler();
+  await scene.join('d');
+  scene.openGate();
+  expect(await scene.soon(visit)).toBeGreaterThan(0);
+  expect([await scene.nodeOf(IDLE), await scene.nodeOf(BUSY)]).toEqual([4, 4]);
+});
+
+test('SHARD-8: a shard that comes back starts no second actor beside a straggler', async () => {
+  await withStraggler();
+  scene.nodes.change('c', 'gone');
+  expect(await scene.nodeOf(IDLE)).toBe(2);
+  expect(await scene.soon(scene.epochOf(BUSY, scene.nodes.system('b')))).toBe(undefined);
+});
+
+test('SHARD-8: who has not heard of the stragglers waits for their lease', async () => {
+  await withStraggler();
+  scene.nodes.change('b', 'suspect');
+  scene.nodes.expire(LEASE);
+  const asked = scene.epochOf(BUSY, scene.nodes.system('c'));
+  expect(await scene.soon(asked)).toBe(undefined);
+  await scene.pass(1_000);
+  expect(await scene.soon(asked)).toBeGreaterThan(0);
+  expect(await scene.nodeOf(BUSY)).toBe(3);
+});
+
+test('SHARD-4: a reference leaves a straggler whose end it does not hear of', async () => {
+  await withStraggler();
+  scene.nodes.change('b', 'suspect');
+  await scene.pass(1_500);
+  expect(await scene.nodeOf(BUSY)).toBe(3);
+});
+
+test('LEASES-1: stragglers end with their lease', async () => {
+  const { visit } = await withStraggler();
+  scene.nodes.expire(`${LEASE}/stragglers`);
+  expect(await scene.soon(visit.catch(String))).toContain('killed');
+});

@@ -4,10 +4,11 @@ import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 import { SEEKERS_MAX } from '@ganglion/distribution';
-import { withoutLogin } from '@ganglion/runtime';
+import { parseHostPort, withoutLogin } from '@ganglion/runtime';
 
 import { textOf } from '../errors.js';
 import type { NodeOptions } from '../node/options.js';
+import { schemeOf } from '../node/transport.js';
 import { Flags, usage } from './flags.js';
 import { PARTS_HELP, PARTS_OPTIONS, partsOf } from './node-parts.js';
 
@@ -61,6 +62,12 @@ const OPTIONS = {
   help: { type: 'boolean' },
 } as const;
 
+type Name = keyof typeof OPTIONS;
+
+/** Of each, one option at most. */
+const EXCLUSIVE: readonly (readonly Name[])[] =
+  [['found', 'expect'], ['join', 'dns', 'seed-file'], ['secret-file', 'tls']];
+
 /** A file means the same folder wherever the node is started: an empty one might found anew. */
 function beside(file: string, name: string, value: string): string {
   const absolute = (path: string): string => path && resolve(dirname(file), path);
@@ -99,6 +106,35 @@ function requireNoLogin(name: string, addresses = ''): void {
   throw usage(`--${name} is ${shown}, and an address takes no user or password`);
 }
 
+/** Who gives an option: the line, if it has that or one that excludes it, and else the file. */
+function sourcesOf<F extends { has(name: Name): boolean }>(line: F, file: F): (name: Name) => F {
+  const sourceOf = (name: Name): F => {
+    const rivals = EXCLUSIVE.find((names) => names.includes(name)) ?? [name];
+    return rivals.some((rival) => line.has(rival)) ? line : file;
+  };
+  for (const names of EXCLUSIVE) {
+    const [one, other] = names.filter((name) => sourceOf(name).has(name));
+    if (other !== undefined) throw usage(`--${one} and --${other} were both given`);
+  }
+  return sourceOf;
+}
+
+/** A node would ask a mistyped one for as long as it may wait. */
+function seedsOf(join: string, listen: string): readonly string[] {
+  const seeds = join.split(',').map((seed) => seed.trim()).filter((seed) => seed !== '');
+  const scheme = schemeOf(listen);
+  for (const seed of seeds) {
+    if (schemeOf(seed) !== scheme)
+      throw usage(`--join ${seed} and --listen ${listen} must have one scheme`);
+    try {
+      if (scheme !== 'unix') parseHostPort(seed, scheme || 'scheme');
+    } catch (error) {
+      throw usage(`--join: ${textOf(error)}`);
+    }
+  }
+  return seeds;
+}
+
 function scriptOf(given: readonly string[]): string | undefined {
   const address = given.find((text) => /^(tcp|wss?|https?):\/\/|^unix:|:\d+$/.test(text));
   if (address !== undefined) {
@@ -114,14 +150,13 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
   const line = new Flags(OPTIONS, args);
   const config = line.text('config');
   const file = new Flags(OPTIONS, config === undefined ? [] : linesOf(config));
-  const text = (name: keyof typeof OPTIONS): string | undefined =>
-    line.text(name) ?? file.text(name);
-  const integer = (name: keyof typeof OPTIONS, max: number): number | undefined =>
-    line.integer(name, max) ?? file.integer(name, max);
+  const sourceOf = sourcesOf(line, file);
+  const text = (name: Name): string | undefined => sourceOf(name).text(name);
+  const has = (name: Name): boolean => sourceOf(name).has(name);
+  const integer = (name: Name, max: number): number | undefined =>
+    sourceOf(name).integer(name, max);
   for (const name of ADDRESSES) requireNoLogin(name, text(name));
-  const isFounder = line.has('found') || file.has('found');
   const expect = integer('expect', SEEKERS_MAX);
-  if (isFounder && expect !== undefined) throw usage('--found and --expect were both given');
   const script = scriptOf(line.positionals.slice(1));
   const help = line.has('help');
   const id = text('id') ?? '';
@@ -140,14 +175,13 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
     script: module,
     options: {
       id,
-      ...((line.has('reuse-id') || file.has('reuse-id')) && { reuseId: true }),
+      ...(has('reuse-id') && { reuseId: true }),
       cluster: text('cluster') ?? CLUSTER,
       listen,
       ...partsOf(text, listen),
       ...(publicAddress !== undefined && { publicAddress }),
-      seeds: (text('join') ?? '').split(',').map((address) => address.trim())
-        .filter((address) => address !== ''),
-      bootstrap: expect === undefined ? isFounder : { expect },
+      seeds: seedsOf(text('join') ?? '', listen),
+      bootstrap: expect === undefined ? has('found') : { expect },
       ...(secretFile !== undefined && { secretFile: resolve(secretFile) }),
       folder: text('folder') ?? (config === undefined ? own : beside(config, 'folder', own)),
       root: pathToFileURL(`${module === undefined ? process.cwd() : dirname(module)}/`).href,

@@ -23,9 +23,7 @@ export const PARTS_OPTIONS = {
   gpus: { type: 'string' },
 } as const;
 
-type Text = (name: keyof typeof PARTS_OPTIONS | 'join' | 'secret-file') => string | undefined;
-
-const EXCLUSIVE = [['join', 'dns', 'seed-file'], ['secret-file', 'tls']] as const;
+type Text = (name: keyof typeof PARTS_OPTIONS) => string | undefined;
 
 function transportOf(listen: string, files: string): NodePart<'transport'> {
   const [certificateFile, keyFile, authorityFile, ...rest] = files.split(',');
@@ -43,10 +41,6 @@ function dnsOf(name: string): NodePart<'discovery'> {
 
 /** @throws AppError APP_USAGE */
 export function partsOf(text: Text, listen: string): Partial<NodeOptions> {
-  for (const names of EXCLUSIVE) {
-    const [one, other] = names.filter((name) => text(name) !== undefined);
-    if (other !== undefined) throw usage(`--${one} and --${other} were both given`);
-  }
   const [files, name, path] = [text('tls'), text('dns'), text('seed-file')];
   const endpoints = text('etcd')?.split(',').map((endpoint) => endpoint.trim());
   // The parts refuse other names.

@@ -1,0 +1,28 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { expect, it, onTestFinished } from 'vitest';
+
+import { parseNodeArguments } from './node-arguments.js';
+
+const parse = (...args: string[]) => parseNodeArguments(['node', '--id', 'a', ...args]).options;
+
+it('an option on the line replaces those of the file that it excludes', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ganglion-node-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const config = join(folder, 'node.json');
+  writeFileSync(config, JSON.stringify({ dns: 'nodes:1', expect: 3 }));
+  expect(parse('--config', config)).toMatchObject({ bootstrap: { expect: 3 }, discovery: {} });
+  const options = parse('--config', config, '--found', '--join', 'tcp://b:1');
+  expect([options.bootstrap, options.seeds, options.discovery])
+    .toEqual([true, ['tcp://b:1'], undefined]);
+});
+
+it.each([
+  ['b:1', '--join b:1 and --listen tcp://127.0.0.1:7420 must have one scheme'],
+  ['tcp://b:1,tcp://c', '--join: tcp://c is not tcp://host:port with a port up to 65535'],
+])('APP_USAGE: --join %s is not tried', (seeds, message) => {
+  expect(() => parse('--join', seeds))
+    .toThrow(expect.objectContaining({ code: 'APP_USAGE', message }));
+});

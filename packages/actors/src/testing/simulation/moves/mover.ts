@@ -7,6 +7,7 @@
 import type { Random } from '@ganglion/runtime/contract';
 import type { ActorRef } from '../../../contract/ref.js';
 import { ActorsError } from '../../../errors.js';
+import { shardOf } from '../../../remote/shard-map.js';
 import { child, supervisor } from '../../../supervisor-spec.js';
 import type { AskLedger } from '../ask-ledger.js';
 import { anyOf } from '../member-system.js';
@@ -17,7 +18,10 @@ import { Partner } from './partner.js';
 import { NAME, TREE } from './place-turns.js';
 import { Resident } from './resident.js';
 
-const KEYS = Array.from({ length: 8 }, (_, n) => `key ${n}`);
+const CANDIDATES = Array.from({ length: 1_000 }, (_, n) => `key ${n}`);
+/** Two in each of four shards. */
+const KEYS = CANDIDATES.slice(0, 4).flatMap((first) =>
+  CANDIDATES.filter((key) => shardOf(key) === shardOf(first)).slice(0, 2));
 export const PLACES = [...KEYS, `${TREE} a`, `${TREE} b`, NAME];
 const SPEC = supervisor({
   maxRestarts: 1,
@@ -29,6 +33,7 @@ const SPEC = supervisor({
 const COURIER = 'courier';
 const TIMES_MAX = 20;
 const BOND_MS_MAX = 5_000;
+const WORK_MS_MAX = 800;
 
 export interface MoverParts {
   /** Node and start. */
@@ -123,6 +128,9 @@ export class Mover {
       case 5:
       case 6:
         return this.#courierOn(node).tell.send(errand);
+      case 7:
+        if (KEYS.includes(place)) to.tell.work({ ms: random.below(WORK_MS_MAX) });
+        return this.#courier.tell.send(errand);
       default:
         return this.#courier.tell.send(errand);
     }

@@ -73,7 +73,7 @@ export class MovesProgram implements ClusterProgram {
     const { id, start, parts } = member;
     const { clock, note, violate } = this.#scene;
     const name = `${id}.${start}`;
-    addWatch(parts.clock, { ...this.#ledgers, process: name });
+    addWatch(parts.clock, { ...this.#ledgers, process: name, timers: parts.timers });
     const behaviours = [Courier, Partner, Resident];
     const { woken, random } = await memberSystem(member, behaviours, this.#breakage, SIZES);
     const nodes = (): readonly string[] => [...this.#processes.keys()];

@@ -38,7 +38,13 @@ const FAULTS = [
   {
     what: 'PLACES-1: a shard without its lease',
     seat: generous('shards'),
-    sentence: /^key \d: one holder: a turn of epoch 1 on /,
+    sentence: /^key \d+: one holder: a turn of epoch 1 on /,
+  },
+  {
+    what: 'SHARD-8: a holder that does not wait for stragglers',
+    seat: generous('stragglers'),
+    sentence: /^key \d+: one holder: a turn of epoch \d+ on .* came after/,
+    seed: 5, // half of the schedules show it
   },
   {
     what: 'PLACES-1: a tree without its lease',
@@ -54,7 +60,7 @@ const FAULTS = [
   {
     what: 'MAIL-1: a link that delivers twice',
     seat: deliveringTwice,
-    sentence: /^n\d\.\d+ to key \d of n\d\.\d+: \d+ came after \d+$/,
+    sentence: /^n\d\.\d+ to key \d+ of n\d\.\d+: \d+ came after \d+$/,
   },
   {
     what: 'LEAKS-1: a link that frees no attachment',

@@ -20,6 +20,8 @@ export const Resident = actor(import.meta.url, 'Resident', {
     /** The other may have ended, and its node too. */
     show: { ...numbered, other: ref(), sender: ref() },
     who: reply(u32),
+    /** Its shard may move meanwhile (SHARD-7). */
+    work: { ms: u32 },
     quit: {},
     fail: {},
   },
@@ -39,6 +41,7 @@ export const Resident = actor(import.meta.url, 'Resident', {
       watchOf(self).turns.turn(self.state);
       message.reply(self.state.number);
     },
+    work: (self, { ms }) => watchOf(self).timers.sleep(ms),
     quit: (self) => self.stop(),
     fail: () => {
       throw new Error('failed on request');

@@ -2,7 +2,7 @@
  * Who watches the actors of a process. They find it by their machine's clock: a sharded actor is
  * given its key alone, and a number in that would choose another shard in each run.
  */
-import type { Clock } from '@ganglion/runtime/contract';
+import type { Clock, Timers } from '@ganglion/runtime/contract';
 import type { BondLedger } from './bond-ledger.js';
 import type { MailLedger } from './mail-ledger.js';
 import type { PlaceTurns } from './place-turns.js';
@@ -17,6 +17,7 @@ export interface Ledgers {
 export interface Watch extends Ledgers {
   /** Node and start. */
   readonly process: string;
+  readonly timers: Timers;
 }
 
 const watches = new WeakMap<Clock, Watch>();

@@ -46,7 +46,8 @@ export interface ClusterNode {
 
 /**
  * Measures this machine. Figures cover the time since the previous call of the same probe; those of
- * the first call the time since it was made.
+ * the first call the time since it was made. A node makes one call at a time, and reports no load
+ * while that hangs.
  */
 export interface LoadProbe {
   /** @throws DistributionError DISTRIBUTION_PROBE_FAILED if the system gives no figures. */

@@ -46,6 +46,7 @@ import { Strangers } from './strangers.js';
 import { Tethers } from './tethers.js';
 import { missing } from './told-exit.js';
 import type { ToldExit } from './told-exit.js';
+import { WaitingAsks } from './waiting-asks.js';
 import { Watches } from './watches.js';
 
 const { word, plain } = ActorBlock;
@@ -78,6 +79,7 @@ export class Exchange {
   readonly #ready: ReadyBlocks;
   readonly #looks: Looks;
   readonly #stalls: Stalls;
+  readonly #waitingAsks: WaitingAsks;
 
   constructor(parts: ExchangeParts) {
     const { thread, seat, blocks } = parts;
@@ -87,6 +89,7 @@ export class Exchange {
     this.#stalls = new Stalls(parts);
     const peers = (this.#peers = new Peers(seat, () => this.#looks.request()));
     const standIns = (this.#standIns = new StandIns(thread));
+    this.#waitingAsks = new WaitingAsks(thread, standIns);
     const look = (index: number): void => this.#look(index);
     const ready = (this.#ready = new ReadyBlocks(thread, standIns, look));
     const border = (this.#border = this.#makeBorder());
@@ -158,6 +161,7 @@ export class Exchange {
       unbind: (standIn, exit) => {
         this.#bonds.leave(standIn);
         this.#standIns.unbind(standIn, exit);
+        this.#waitingAsks.watch(standIn);
       },
       end: (standIn, exit) => {
         this.#bonds.leave(standIn);
@@ -240,6 +244,7 @@ export class Exchange {
     await this.clusterActors.close();
     await this.#parts.seat.close();
     this.#outgoing.asks.close();
+    this.#waitingAsks.close();
   }
 
   #changed(neighbour: Neighbour): void {
@@ -281,7 +286,9 @@ export class Exchange {
     }
     if ((bits & EXITS) !== 0) this.#standIns.signal(standIn, bits & EXITS);
     if (words[block + plain.scheduled] === 0 && mail.hasMail(block)) mail.schedule(index, block);
-    if (standIn.actor === undefined) this.clusterActors.routes.look(standIn);
+    if (standIn.actor !== undefined) return;
+    this.clusterActors.routes.look(standIn);
+    this.#waitingAsks.watch(standIn);
   }
 
   /** A thread has made a stand-in for an actor that is to be started or found elsewhere. */

@@ -19,7 +19,7 @@ import type { Peer, StandIn } from './peer.js';
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const REPLY_SLOT = MessageSlot.plain.replySlot;
 /** Askers have their own timers; this one gives slots back. */
-const SWEEP_MS = 1_000;
+export const SWEEP_MS = 1_000;
 
 /** One of them. */
 export interface RemoteAsk {
@@ -42,8 +42,8 @@ export class RemoteAsks {
 
   /** The whole milliseconds that remain to an ask; 0 if it cannot be sent, and has failed. */
   admit(peer: Peer, slot: number): number {
-    const leftMs = this.#leftMs(slot);
-    if (leftMs <= 0) this.#expire(slot, 'notDelivered');
+    const leftMs = msLeftTo(this.#thread, slot);
+    if (leftMs <= 0) expire(this.#thread, slot, 'notDelivered');
     else if (peer.state === 'suspect') this.#fail(peer, slot);
     else return Math.ceil(leftMs);
     return 0;
@@ -90,26 +90,27 @@ export class RemoteAsks {
     this.#timer = this.#thread.timers.after(SWEEP_MS, () => {
       this.#timer = undefined;
       for (const [number, { slot }] of this.#byNumber) {
-        if (this.#leftMs(slot) > 0) continue;
+        if (msLeftTo(this.#thread, slot) > 0) continue;
         this.#byNumber.delete(number);
-        this.#expire(slot, 'unknown');
+        expire(this.#thread, slot, 'unknown');
       }
       if (this.#byNumber.size > 0) this.#arm();
     });
-  }
-
-  #leftMs(slot: number): number {
-    const thread = this.#thread;
-    const reply = thread.words[thread.payloadWord(slot) - INLINE_WORD + REPLY_SLOT];
-    return thread.doubles[deadlineAt(thread.mail.slotBase, reply)] - thread.clock.monotonicMs();
-  }
-
-  #expire(slot: number, cause: DeadLetterCause): void {
-    refuseRequest(this.#thread, slot, 'ACTORS_ASK_TIMEOUT', 'did not reply in time', cause);
   }
 
   #fail({ id, state }: Peer, slot: number): void {
     const text = `is out of reach on node ${id}, which is ${state}`;
     refuseRequest(this.#thread, slot, 'ACTORS_UNREACHABLE', text, 'inHand');
   }
+}
+
+/** The time that remains to the ask in a slot. */
+export function msLeftTo(thread: ActorThread, slot: number): number {
+  const reply = thread.words[thread.payloadWord(slot) - INLINE_WORD + REPLY_SLOT];
+  return thread.doubles[deadlineAt(thread.mail.slotBase, reply)] - thread.clock.monotonicMs();
+}
+
+/** Ends one that has none. */
+export function expire(thread: ActorThread, slot: number, cause: DeadLetterCause): void {
+  refuseRequest(thread, slot, 'ACTORS_ASK_TIMEOUT', 'did not reply in time', cause);
 }

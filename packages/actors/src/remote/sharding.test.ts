@@ -375,6 +375,23 @@ test('LEASES-1: a holder that loses its lease in silence ends the actors under i
   expect([next.epoch > epoch, next.amounts]).toEqual([true, []]);
 });
 
+test('WAITING-ASKS-1: asks that have timed out do not fill a reference', async () => {
+  const nodes = cluster(['a', 'b'], { mailboxCapacity: 16 });
+  const alice = nodes.system('a').sharded('accounts', Account, { hosts: false }).of('alice');
+  for (let round = 0; round < 5; round++) {
+    const asks = Promise.allSettled(Array.from({ length: 6 }, async () => alice.ask.entries()));
+    for (let ms = 0; ms < 6_200; ms += 200) await pass(nodes);
+    for (const ask of await asks)
+      expect(ask).toMatchObject({ reason: { code: 'ACTORS_ASK_TIMEOUT' } });
+  }
+  const inTime = alice.ask.entries();
+  alice.tell.add({ amount: 1 });
+  for (let ms = 0; ms < 1_200; ms += 200) await pass(nodes);
+  nodes.system('b').sharded('accounts', Account);
+  expect((await settled(nodes, inTime)).amounts).toEqual([]);
+  expect((await settled(nodes, alice.ask.entries())).amounts).toEqual([1]);
+});
+
 test('what is no type or no key is refused', async () => {
   const [nodes, accounts] = await pair();
   const system = nodes.system('a');

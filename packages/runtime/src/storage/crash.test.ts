@@ -383,6 +383,18 @@ describe('a crash at any call', () => {
     expect(await records(await open())).toEqual([OLD, NEW]);
   });
 
+  it('LOG: what a killed process has cut off does not come back', async () => {
+    for (let seed = 0; seed < 40; seed += 1) {
+      const disk = new ForgetfulDisk();
+      const open = (): Promise<Log> => storageOn(disk, { root: '/root' }).openLog('log');
+      await truncateAndGoOn(disk);
+      await (await disk.open('/root/log', 'update')).truncate(LOG_HEADER_BYTES);
+      await open();
+      disk.restart(seededRandom(seed));
+      expect(await records(await open())).toEqual([]);
+    }
+  });
+
   it('a reader whom a truncate overtakes ends, and finds nothing corrupt', async () => {
     const disk = new ForgetfulDisk();
     const open = disk.open.bind(disk);

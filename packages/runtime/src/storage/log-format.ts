@@ -16,7 +16,7 @@
  *
  * A disk loses whole blocks, and the last one may hold many batches. So the block after it begins
  * with a witness: an empty record whose two indices say how many records had been synced when it
- * was written. It counts as a later batch, and never lies where that record does (decision 0053).
+ * was written. It counts as a later batch, and zeros part it from the records (decision 0053).
  */
 import { RuntimeError } from '../errors.js';
 import { crc32c } from './crc32c.js';

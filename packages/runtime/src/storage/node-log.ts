@@ -13,7 +13,7 @@ import type { Log, LogRecord } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import { LogBatch } from './log-batch.js';
 import {
-  LOG_HEADER_BYTES, readRecord, RECORD_HEADER_BYTES, scanLog, witnessOffset, writeWitness,
+  readRecord, RECORD_HEADER_BYTES, scanLog, witnessOffset, writeWitness,
 } from './log-format.js';
 import type { ByteSource, LogContents } from './log-format.js';
 import type { OpenFile } from './open-file.js';
@@ -209,7 +209,6 @@ class NodeLog implements Log {
     this.#offsets.length = length;
     this.#endOffset = endOffset;
     await this.#cutEnd();
-    await this.#writeWitness();
   }
 
   async #cutEnd(): Promise<void> {
@@ -218,6 +217,7 @@ class NodeLog implements Log {
     this.#size = this.#endOffset;
     await this.#parts.file.truncate(this.#endOffset);
     await this.#parts.file.sync();
+    await this.#writeWitness();
   }
 
   /** Undefined if the log was truncated meanwhile. */
@@ -237,7 +237,7 @@ class NodeLog implements Log {
     throw new RuntimeError('RUNTIME_LOG_CORRUPT', message);
   }
 
-  /** A closed log ends with a witness of all records. The cut needs no sync: zeros do no harm. */
+  /** Ends a log that was written with a witness of all records. The zeros' cut needs no sync. */
   async #finish(): Promise<void> {
     if (this.#isAsFound) return;
     await this.#writeWitness();
@@ -278,7 +278,7 @@ export async function openNodeLog(parts: NodeLogParts): Promise<Log> {
   const { name, file } = parts;
   const size = await file.size();
   const contents = await scanLog(name, new WindowSource(file, size));
-  // A process that was killed may have left records that are read here and were never synced.
-  if (size > LOG_HEADER_BYTES) await file.sync();
+  // A process that was killed may have left records, or a cut, that were never synced.
+  await file.sync();
   return new NodeLog(parts, contents, size);
 }

@@ -95,10 +95,17 @@ test('SHARD-7, SHARD-8: a busy actor holds up its own key, and no other', async 
 
 test('SHARD-7: it is answered from its own shard, also when that is to move on', async () => {
   const { visit } = await withStraggler();
+  await scene.nodeOf(IDLE);
   await scene.join('d');
+  expect(await scene.nodeOf(IDLE)).toBe(3);
   scene.openGate();
   expect(await scene.soon(visit)).toBeGreaterThan(0);
   expect([await scene.nodeOf(IDLE), await scene.nodeOf(BUSY)]).toEqual([4, 4]);
+});
+
+test('SHARD-7: a node without actors does not wait for the stragglers of another', async () => {
+  await withStraggler();
+  expect(await scene.soon(scene.nodes.system('c').leave().then(() => 'left'))).toBe('left');
 });
 
 test('SHARD-8: a shard that comes back starts no second actor beside a straggler', async () => {

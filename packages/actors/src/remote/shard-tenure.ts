@@ -43,7 +43,7 @@ export interface TenuredShard {
   readonly number: number;
   /** Where it belongs now. */
   readonly home: () => Peer | undefined;
-  /** When its actors are shut down, whatever mail they have. */
+  /** When its actors are shut down, whatever mail they have; never unless the node leaves. */
   readonly deadlineMs: () => number;
   /** A tenure has become `straggling` or `over`. */
   readonly changed: () => void;
@@ -69,6 +69,7 @@ export class ShardTenure {
   /** Of the shard's lease. */
   #epoch = 0;
   #isStraggler: (key: string) => boolean = () => true;
+  /** False once it has been `shared` for too long for a node that leaves. */
   #isPatient = true;
   /** Who has asked for its stragglers last. */
   #successor: Peer | undefined;
@@ -116,8 +117,7 @@ export class ShardTenure {
 
   /** Gives the shard up if it belongs elsewhere. */
   review(): void {
-    // It could have no stragglers yet, and those before it may need its actors.
-    if (this.#state === 'shared' && this.#isPatient) return;
+    if (this.#mustStay) return;
     if (this.#state === 'waiting' && !this.#isHome) void this.#end();
     else if (this.#isServing && !this.#isHome) void this.#giveUp();
   }
@@ -127,6 +127,7 @@ export class ShardTenure {
     const epoch = epochIn(frame);
     if (frame.kind === FrameKind.successor) this.#nameStragglers(peer, epoch);
     else if (frame.kind === FrameKind.stragglers && this.#followsStragglers) {
+      // Only an answer names this epoch, and so was given after this tenure began.
       if (epoch === this.#epoch) this.#share(frame.rest);
       else this.#tell(FrameKind.successor, [peer]);
     } else if (frame.kind === FrameKind.closed && epoch === this.#epoch) this.forget(peer);
@@ -151,6 +152,12 @@ export class ShardTenure {
 
   get #followsStragglers(): boolean {
     return this.#state === 'waiting' || this.#state === 'shared';
+  }
+
+  /** While the second lease is another's, one busy actor would keep the whole shard closed. */
+  get #mustStay(): boolean {
+    const hasTime = this.#isPatient || this.#shard.deadlineMs() === Infinity;
+    return this.#state === 'shared' && hasTime && this.#actors.sweep() > 0;
   }
 
   /** The stragglers' lease, held; undefined if the tenure or the system ends before. */

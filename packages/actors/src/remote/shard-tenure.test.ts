@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorSystem } from '../contract/system.js';
-import { reply, u32, value } from '../kinds.js';
+import { ref, reply, u32, value } from '../kinds.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import { homeOf, shardOf } from './shard-map.js';
 
@@ -24,6 +24,13 @@ export const Room = actor(import.meta.url, 'Room', {
   terminate: ({ state }) => void scene.lives.push(`-${state}`),
 });
 
+export const Guard = actor(import.meta.url, 'Guard', {
+  init: () => 0,
+  messages: { watch: { room: ref() } },
+  receive: { watch: (self, { room }) => void self.monitor(room) },
+  down: (_self, { reason }) => void scene.downs.push(reason),
+});
+
 const KEYS = Array.from({ length: 2_000 }, (_, n) => `key ${n}`);
 /** It goes to each node that comes. */
 const SHARD = KEYS.map(shardOf).find((shard) =>
@@ -33,9 +40,10 @@ const LEASE = `shards/rooms/${SHARD}`;
 
 /** Node a refers to rooms, which the others host. */
 class Scene {
-  readonly nodes = steppedCluster(['a'], { behaviours: [Room] });
+  readonly nodes = steppedCluster(['a'], { behaviours: [Room, Guard] });
   readonly rooms = this.nodes.system('a').sharded('rooms', Room, { hosts: false });
   readonly lives: string[] = [];
+  readonly downs: string[] = [];
   openGate: () => void = () => undefined;
   readonly gate = new Promise<void>((resolve) => void (this.openGate = resolve));
 
@@ -76,6 +84,7 @@ async function withStraggler(): Promise<{ readonly visit: Promise<number> }> {
   await scene.join('b');
   await scene.nodeOf(IDLE);
   const visit = scene.rooms.of(BUSY).ask.visit(IDLE);
+  scene.nodes.system('a').spawn(0, Guard).tell.watch({ room: scene.rooms.of(BUSY) });
   await scene.soon(visit);
   await scene.join('c');
   return { visit };
@@ -131,6 +140,14 @@ test('SHARD-4: a reference leaves a straggler whose end it does not hear of', as
   scene.nodes.change('b', 'suspect');
   await scene.pass(1_500);
   expect(await scene.nodeOf(BUSY)).toBe(3);
+});
+
+test('SHARD-4: a monitor hears of the end of a straggler once, and not before it', async () => {
+  await withStraggler();
+  expect(scene.downs).toEqual([]);
+  scene.openGate();
+  await scene.pass();
+  expect(scene.downs).toEqual(['shutdown']);
 });
 
 test('LEASES-1: stragglers end with their lease', async () => {

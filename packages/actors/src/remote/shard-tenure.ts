@@ -117,9 +117,8 @@ export class ShardTenure {
 
   /** Gives the shard up if it belongs elsewhere. */
   review(): void {
-    if (this.#mustStay) return;
     if (this.#state === 'waiting' && !this.#isHome) void this.#end();
-    else if (this.#isServing && !this.#isHome) void this.#giveUp();
+    else if (this.#isServing && !this.#isHome && !this.#mustStay) void this.#giveUp();
   }
 
   /** A frame about its shard: `closed`, `stragglers` or `successor`. */
@@ -172,7 +171,7 @@ export class ShardTenure {
 
   #share(stragglers: Uint8Array): void {
     this.#isStraggler = keysIn(stragglers);
-    if (this.#state === 'shared') return;
+    if (this.#state === 'shared') return this.review(); // its last actor may have ended
     this.#state = 'shared';
     this.announce(this.#parts.peers());
     this.#parts.thread.timers.after(REST_MS, () => {

@@ -14,11 +14,14 @@ import type { StandIns } from './stand-ins.js';
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const { askThread } = MessageSlot.plain;
 const { mailboxHead } = ActorBlock.plain;
+/** Of a sweep, so that heartbeats go on (ACTORS-T1): its looks at mail, and the pause after it. */
+const SLICE = Object.freeze({ looks: 500, pauseMs: 1 });
 
 /** See the file's header. */
 export class WaitingAsks {
   readonly #thread: ActorThread;
   readonly #standIns: StandIns;
+  /** For the next sweep. */
   readonly #watched = new Set<StandIn>();
   #timer: Timer | undefined;
 
@@ -29,39 +32,52 @@ export class WaitingAsks {
 
   /** A stand-in without an actor may have mail. */
   watch(standIn: StandIn): void {
-    const thread = this.#thread;
-    if (!thread.mail.hasMail(thread.blockOf(standIn.index))) return;
+    if (!this.#thread.mail.hasMail(this.#thread.blockOf(standIn.index))) return;
     this.#watched.add(standIn);
-    this.#timer ??= thread.timers.after(SWEEP_MS, () => this.#sweep());
+    if (this.#timer === undefined) this.#arm();
   }
 
   close(): void {
     this.#timer?.cancel();
   }
 
-  #sweep(): void {
-    const watched = [...this.#watched];
-    this.#watched.clear();
-    this.#timer = undefined;
-    for (const standIn of watched) {
-      if (standIn.actor !== undefined || this.#standIns.at(standIn.index) !== standIn) continue;
-      const block = this.#thread.blockOf(standIn.index);
-      if (this.#expireFirst(block)) this.watch(standIn);
-      this.#thread.mail.returnCredits(block);
-      this.#standIns.callWaiter(standIn);
-    }
+  #arm(): void {
+    this.#timer = this.#thread.timers.after(SWEEP_MS, () => {
+      const due = [...this.#watched];
+      this.#watched.clear();
+      this.#sweep(due);
+    });
   }
 
-  /** True if an ask with time left is the first then. */
-  #expireFirst(block: number): boolean {
+  #sweep(due: StandIn[]): void {
+    for (let look = 0; look < SLICE.looks; look++) {
+      const standIn = due.at(-1);
+      if (standIn === undefined) {
+        this.#timer = undefined;
+        if (this.#watched.size > 0) this.#arm();
+        return;
+      }
+      if (!this.#expireFirst(standIn)) due.pop();
+    }
+    this.#timer = this.#thread.timers.after(SLICE.pauseMs, () => this.#sweep(due));
+  }
+
+  /** False if its first message is no ask whose time is over. */
+  #expireFirst(standIn: StandIn): boolean {
+    if (standIn.actor !== undefined || this.#standIns.at(standIn.index) !== standIn) return false;
     const thread = this.#thread;
     const { words, mail } = thread;
+    const block = thread.blockOf(standIn.index);
     mail.refill(block);
-    for (;;) {
-      const slot = words[block + mailboxHead];
-      const isAsk = slot !== 0 && words[thread.payloadWord(slot) - INLINE_WORD + askThread] !== 0;
-      if (!isAsk || msLeftTo(thread, slot) > 0) return isAsk;
-      expire(thread, mail.take(block), 'notDelivered');
+    const slot = words[block + mailboxHead];
+    if (slot === 0 || words[thread.payloadWord(slot) - INLINE_WORD + askThread] === 0) return false;
+    if (msLeftTo(thread, slot) > 0) {
+      this.#watched.add(standIn);
+      return false;
     }
+    expire(thread, mail.take(block), 'notDelivered');
+    mail.returnCredits(block);
+    this.#standIns.callWaiter(standIn);
+    return true;
   }
 }

@@ -14,7 +14,7 @@ import { openPort } from './port.js';
 const NOBODY: ConnectionHandler = { onFrame: () => undefined, onClose: () => undefined };
 
 function helloOf(fields: unknown): Uint8Array {
-  return Uint8Array.from([0x47, 0x4c, 15, ...msgpackCodec().encode(fields)]);
+  return Uint8Array.from([0x47, 0x4c, 16, ...msgpackCodec().encode(fields)]);
 }
 
 function scene() {
@@ -122,7 +122,7 @@ describe('a port', () => {
   it.each([
     ['an empty frame', new Uint8Array(), 'malformed', 1],
     ['another protocol', new TextEncoder().encode('GET / HTTP/1.1'), 'malformed', 1],
-    ['no fields', Uint8Array.from([0x47, 0x4c, 15]), 'malformed', 1],
+    ['no fields', Uint8Array.from([0x47, 0x4c, 16]), 'malformed', 1],
     ['fields of other types', helloOf([1, 2, 3, 4, 5, 6]), 'malformed', 1],
     ['too few fields', helloOf(['farm', '', 'b']), 'malformed', 1],
     ['another version', Uint8Array.from([0x47, 0x4c, 1, 7]), 'version', 2],

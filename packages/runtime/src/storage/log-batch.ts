@@ -1,7 +1,10 @@
 import { RECORD_HEADER_BYTES, writeRecord } from './log-format.js';
+import { BLOCK_BYTES } from './open-file.js';
 
 /** A buffer that has grown beyond this is not kept for the next batch. */
 const KEPT_BYTES_MAX = 1_048_576;
+/** Every batch is written with a witness, and the zeros before that. */
+const WITNESS_ROOM_BYTES = BLOCK_BYTES + RECORD_HEADER_BYTES;
 
 /** The records of one sync, as the file will have them, in a buffer that is used again. */
 export class LogBatch {
@@ -17,7 +20,7 @@ export class LogBatch {
 
   /** Copies the payload. @param index of the record in its log, which has this salt */
   add(payload: Uint8Array, index: number, salt: number): void {
-    this.#reserve(RECORD_HEADER_BYTES + payload.length);
+    this.#reserve(RECORD_HEADER_BYTES + payload.length + WITNESS_ROOM_BYTES);
     const place = { salt, index, batchStart: index - this.offsets.length };
     this.offsets.push(this.#size);
     this.#size += writeRecord(this.#buffer.subarray(this.#size), payload, place);

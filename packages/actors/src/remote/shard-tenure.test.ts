@@ -13,9 +13,10 @@ export const Room = actor(import.meta.url, 'Room', {
     scene.lives.push(`+${key}`);
     return key;
   },
-  messages: { epoch: reply(u32), visit: reply(value<string>(), u32) },
+  messages: { epoch: reply(u32), visit: reply(value<string>(), u32), quit: {} },
   receive: {
     epoch: (self, message) => message.reply(self.epoch),
+    quit: (self) => self.stop(),
     visit: async (self, message) => {
       await scene.gate;
       message.reply(await scene.epochOf(message.value, self));
@@ -115,6 +116,15 @@ test('SHARD-7: it is answered from its own shard, also when that is to move on',
 test('SHARD-7: a node without actors does not wait for the stragglers of another', async () => {
   await withStraggler();
   expect(await scene.soon(scene.nodes.system('c').leave().then(() => 'left'))).toBe('left');
+});
+
+test('SHARD-7: nor does it wait on when its last actor has ended', async () => {
+  await withStraggler();
+  await scene.nodeOf(IDLE);
+  const left = scene.nodes.system('c').leave().then(() => 'left');
+  expect(await scene.soon(left)).toBe(undefined);
+  scene.rooms.of(IDLE).tell.quit();
+  expect(await scene.soon(left)).toBe('left');
 });
 
 test('SHARD-8: a shard that comes back starts no second actor beside a straggler', async () => {

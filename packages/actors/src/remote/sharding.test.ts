@@ -4,6 +4,7 @@ import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import type { Sharded } from '../contract/sharding.js';
 import { near, standIn, Total } from '../fixtures/near-node.js';
+import { systemStats } from '../inspect.js';
 import { ref, reply, u32, value } from '../kinds.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
@@ -390,6 +391,23 @@ test('WAITING-ASKS-1: asks that have timed out do not fill a reference', async (
   nodes.system('b').sharded('accounts', Account);
   expect((await settled(nodes, inTime)).amounts).toEqual([]);
   expect((await settled(nodes, alice.ask.entries())).amounts).toEqual([1]);
+});
+
+test('ACTORS-T1: many such asks are given back in slices', async () => {
+  const nodes = cluster(['a'], { slots: 4_096, mailboxCapacity: 256 });
+  const { sharded, main, time } = nodes.system('a');
+  const accounts = sharded('accounts', Account, { hosts: false });
+  void Promise.allSettled(KEYS.flatMap((key) =>
+    Array.from({ length: 60 }, () => accounts.of(key).ask.entries({ timeoutMs: 100 }))));
+  let [expired, mostAtOnce] = [0, 0];
+  for (let ms = 0; ms < 1_100; ms++) {
+    await nodes.settle();
+    await time.run(1);
+    const { notDelivered } = systemStats(main).deadLetters;
+    [expired, mostAtOnce] = [notDelivered, Math.max(mostAtOnce, notDelivered - expired)];
+  }
+  expect(expired).toBe(60 * KEYS.length);
+  expect(mostAtOnce).toBeLessThanOrEqual(500);
 });
 
 test('what is no type or no key is refused', async () => {

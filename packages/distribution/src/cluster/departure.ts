@@ -15,6 +15,12 @@ import { encodeCommand } from './registry-log.js';
 
 type End = 'left' | 'removed';
 
+/**
+ * `lingering`: it has left, and stays for its vote (DEPARTURE-2). `spared`: that wait has ended; it
+ * begins anew if a call of `leave` that is under way fails.
+ */
+type State = 'member' | 'over' | 'lingering' | 'spared';
+
 /** Two changes of the group, an election, and a question whether they are over. */
 const HAND_OVER_MS = 3_000;
 
@@ -33,10 +39,7 @@ export class Departure {
   readonly #parts: DepartureParts;
   /** A call of `leave` will stop the node. */
   #isLeaving = false;
-  #isLingering = false;
-  /** `#linger` runs. It leaves the end to a call of `leave`, and begins anew if that fails. */
-  #isWaiting = false;
-  #isOver = false;
+  #state: State = 'member';
   #wake: () => void = () => undefined;
   #left: Promise<void> | undefined;
 
@@ -61,9 +64,9 @@ export class Departure {
 
   /** This node is no member any more. Only the log says why. */
   end(kind: End = this.#isLeaving ? 'left' : 'removed'): void {
-    if (this.#isOver) return; // the log, gossip and other members may all say so
+    if (this.#state !== 'member') return; // the log, gossip and other members may all say so
     const { farewell, onOver, options } = this.#parts;
-    this.#isOver = true;
+    this.#state = 'over';
     onOver(kind);
     if (this.#isLeaving) {
       this.#wake();
@@ -72,12 +75,16 @@ export class Departure {
     else this.#fail();
   }
 
+  get #hasLingered(): boolean {
+    return this.#state === 'lingering' || this.#state === 'spared';
+  }
+
   async #leave(): Promise<void> {
     const { consensus, farewell, start } = this.#parts;
     // Or the decision might be made much later, when it is unwanted.
-    if (!this.#isLingering) await consensus.read();
+    if (!this.#hasLingered) await consensus.read();
     this.#isLeaving = true;
-    if (!this.#isLingering) await this.#decide();
+    if (!this.#hasLingered) await this.#decide();
     const mayGo = await farewell.wait();
     this.end();
     if (mayGo) return this.#close();
@@ -98,18 +105,17 @@ export class Departure {
       // A snapshot, or another member, may tell of the decision instead of its entry.
       const isCommitted =
         error instanceof DistributionError && error.code === 'DISTRIBUTION_OUTCOME_UNKNOWN';
-      this.#isLeaving = isCommitted || this.#isOver;
+      this.#isLeaving = isCommitted || this.#state !== 'member';
       if (!this.#isLeaving) throw error;
     }
   }
 
   /** See DEPARTURE-2. */
   async #linger(): Promise<void> {
-    if (this.#isWaiting) return;
-    this.#isWaiting = true;
-    this.#isLingering = true;
+    if (this.#state === 'lingering') return;
+    this.#state = 'lingering';
     while (!(await this.#parts.farewell.wait()));
-    this.#isWaiting = false;
+    this.#state = 'spared';
     if (!this.#isLeaving) this.#fail();
   }
 
@@ -121,7 +127,7 @@ export class Departure {
 
   #fail(): void {
     const { fail, options: { id, cluster } } = this.#parts;
-    const why = this.#isLingering ? ', which had asked to leave' : '';
+    const why = this.#hasLingered ? ', which had asked to leave' : '';
     fail(new DistributionError('DISTRIBUTION_STOPPED',
       `the cluster ${cluster} has removed ${id}${why}: start it again to join anew`));
   }

@@ -1,5 +1,5 @@
 /** `ganglion node`, as three people start it on one machine. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { inRoot } from '../bootstrap/paths.mjs';
 import { makeFolder } from './command.mjs';
@@ -154,4 +154,16 @@ test('ACTORS-T1: a busy main thread and a computing worker delay no heartbeat', 
   await a.waitForOutput('stdout', 'b is gone\n');
   a.child.kill('SIGKILL');
   expect((await a.ended).stdout.match(/b is \w+/g)).toEqual(['b is alive', 'b is gone']);
+});
+
+test.each([
+  ['--etcd=foo', 'endpoint foo is none'],
+  ['--network=moon', 'network is moon'],
+  ['--gpus=cdua', 'gpus has the backends cdua'],
+  ['--dns=shop:99999', 'port is 99999'],
+])('%s ends with status 2, and no cluster is founded', async (flag, text) => {
+  place = makeFolder();
+  expect(await launch('a', 'tcp://127.0.0.1:0', '--found', flag).ended)
+    .toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining(text) });
+  expect(existsSync(place.path('nodes'))).toBe(false);
 });

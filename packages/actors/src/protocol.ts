@@ -197,7 +197,6 @@ export type Answer =
 /** Control thread to main thread. */
 export type FromControl =
   | { readonly kind: 'ready' }
-  | { readonly kind: 'failed'; readonly text: string }
   /** In the order in which they came about. */
   | { readonly kind: 'news'; readonly news: readonly (TreeChange | Answer)[] }
   | { readonly kind: 'inDoubt'; readonly reply: ReplyInDoubt }
@@ -207,8 +206,8 @@ export type FromControl =
   | { readonly kind: 'reports'; readonly reports: readonly NodeReport[] }
   /** `leave` is done, or why it is not. */
   | { readonly kind: 'left'; readonly refusal: string | undefined }
-  /** Its loop has ended with an error: the thread is of no use any more. */
-  | { readonly kind: 'failed'; readonly text: string }
+  /** The thread is of no use any more. The code is that of an error that has ended it. */
+  | { readonly kind: 'failed'; readonly text: string; readonly code?: string }
   | { readonly kind: 'stopped' };
 
 /** Control thread to a worker. */

@@ -354,7 +354,7 @@ class MainSystem implements ActorSystem {
         settleInDoubt(this.#thread, message.reply);
         return;
       case 'failed':
-        this.#fail(message.text);
+        this.#fail(message.text, message.code ? { cause: { code: message.code } } : {});
         return;
       case 'stopped':
         this.#onStopped?.();
@@ -366,9 +366,9 @@ class MainSystem implements ActorSystem {
     this.#end('the control thread has ended');
   }
 
-  #fail(text: string): void {
+  #fail(text: string, options?: ErrorOptions): void {
     const isNews = this.#state === 'running' && this.#isReady;
-    this.#onReady?.reject(new ActorsError('ACTORS_SYSTEM_STOPPED', text));
+    this.#onReady?.reject(new ActorsError('ACTORS_SYSTEM_STOPPED', text, options));
     this.#end(text);
     void this.#control.terminate();
     if (isNews) this.options.onEvent({ kind: 'ended', text });

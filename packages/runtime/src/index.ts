@@ -20,7 +20,7 @@ export type { StorageLimits } from './storage/options.js';
 export { nodeThreads, ownThread, threadDefaults } from './threads.js';
 export { nodeTimers, resolveTimersOptions, timersDefaults } from './timers.js';
 export type { TimersOptions } from './timers.js';
-export { parseHostPort, withoutLogin } from './transport/addresses.js';
+export { parseHostPort, parseUnixPath, withoutLogin } from './transport/addresses.js';
 export { memoryNetwork, memoryTransport } from './transport/memory.js';
 export type { MemoryNetwork, MemoryTransportOptions } from './transport/memory.js';
 export {

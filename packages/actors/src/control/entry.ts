@@ -57,5 +57,6 @@ try {
   reports?.cancel();
   ignore();
 } catch (error) {
-  post({ kind: 'failed', text: textOf(error) });
+  const code = error instanceof Error && 'code' in error ? error.code : undefined;
+  post({ kind: 'failed', text: textOf(error), ...(typeof code === 'string' && { code }) });
 }

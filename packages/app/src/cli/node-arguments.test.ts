@@ -22,7 +22,13 @@ it('an option on the line replaces those of the file that it excludes', () => {
 it.each([
   ['b:1', '--join b:1 and --listen tcp://127.0.0.1:7420 must have one scheme'],
   ['tcp://b:1,tcp://c', '--join: tcp://c is not tcp://host:port with a port up to 65535'],
+  ['tcp://b:0', '--join tcp://b:0 has port 0, at which nobody listens'],
 ])('APP_USAGE: --join %s is not tried', (seeds, message) => {
   expect(() => parse('--join', seeds))
     .toThrow(expect.objectContaining({ code: 'APP_USAGE', message }));
+});
+
+it('nor is a socket whose path does not begin at the root', () => {
+  expect(parse('--listen=unix:/a', '--join=unix:/b:0').seeds).toEqual(['unix:/b:0']);
+  expect(() => parse('--listen=unix:/a', '--join=unix:b')).toThrow('"unix:b" is not unix:/path');
 });

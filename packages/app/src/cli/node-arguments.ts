@@ -4,11 +4,11 @@ import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 import { SEEKERS_MAX } from '@ganglion/distribution';
-import { parseHostPort, withoutLogin } from '@ganglion/runtime';
+import { parseHostPort, parseUnixPath, withoutLogin } from '@ganglion/runtime';
 
 import { textOf } from '../errors.js';
 import type { NodeOptions } from '../node/options.js';
-import { schemeOf } from '../node/transport.js';
+import { schemeOf, transportFor } from '../node/transport.js';
 import { Flags, usage } from './flags.js';
 import { PARTS_HELP, PARTS_OPTIONS, partsOf } from './node-parts.js';
 
@@ -119,6 +119,16 @@ function sourcesOf<F extends { has(name: Name): boolean }>(line: F, file: F): (n
   return sourceOf;
 }
 
+function requireAddress(name: Name, address: string): void {
+  const scheme = schemeOf(address);
+  try {
+    if (scheme === 'unix') parseUnixPath(address);
+    else parseHostPort(address, scheme || 'scheme');
+  } catch (error) {
+    throw usage(`--${name}: ${textOf(error)}`);
+  }
+}
+
 /** A node would ask a mistyped one for as long as it may wait. */
 function seedsOf(join: string, listen: string): readonly string[] {
   const seeds = join.split(',').map((seed) => seed.trim()).filter((seed) => seed !== '');
@@ -126,11 +136,8 @@ function seedsOf(join: string, listen: string): readonly string[] {
   for (const seed of seeds) {
     if (schemeOf(seed) !== scheme)
       throw usage(`--join ${seed} and --listen ${listen} must have one scheme`);
-    try {
-      if (scheme !== 'unix') parseHostPort(seed, scheme || 'scheme');
-    } catch (error) {
-      throw usage(`--join: ${textOf(error)}`);
-    }
+    requireAddress('join', seed);
+    if (/:\/\/.*:0+$/.test(seed)) throw usage(`--join ${seed} has port 0, at which nobody listens`);
   }
   return seeds;
 }
@@ -168,6 +175,9 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
   const secretFile = text('secret-file');
   const listen = text('listen') ?? LISTEN;
   const publicAddress = text('public');
+  transportFor(listen, {}); // names the schemes that there are
+  requireAddress('listen', listen);
+  if (publicAddress !== undefined) requireAddress('public', publicAddress);
   const own = `nodes/${id}`;
   const module = script === undefined ? undefined : resolve(script);
   return {

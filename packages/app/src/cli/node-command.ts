@@ -7,6 +7,7 @@ import { nodeClock } from '@ganglion/runtime';
 
 import { AppError, textOf } from '../errors.js';
 import { createNode } from '../node/node.js';
+import { usage } from './flags.js';
 import { interruptListener } from './interrupts.js';
 import type { NodeArguments } from './node-arguments.js';
 import { ExitStatus } from './status.js';
@@ -24,6 +25,12 @@ async function startOf(script: string): Promise<Start> {
   }) as { readonly start?: unknown };
   if (typeof start === 'function') return start as Start;
   throw new AppError('APP_USAGE', `${script} exports no function start(system, id)`);
+}
+
+/** An option that a part has refused is a mistake of the line, as one that the parser finds. */
+function refusalOf(error: unknown): unknown {
+  const { cause } = error as { readonly cause?: { readonly code?: unknown } };
+  return String(cause?.code).endsWith('_OPTION_INVALID') ? usage(textOf(error)) : error;
 }
 
 function tell(terminal: Terminal, event: SystemEvent): void {
@@ -76,7 +83,8 @@ export async function runNode(
     terminal.labelled('public', text);
   }
   if (seeds.length > 0) terminal.labelled('joining', `cluster ${cluster} at ${seeds.join(', ')}`);
-  const system = await createNode({ ...options, system: { ...options.system, onEvent } });
+  const system = await createNode({ ...options, system: { ...options.system, onEvent } })
+    .catch((error: unknown) => Promise.reject(refusalOf(error)));
   const stop = Promise.race([interrupted(end.signal), idle()]);
   terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
   if (system.nodes().length < 2) terminal.labelled('cluster', TOO_FEW, 'yellow');

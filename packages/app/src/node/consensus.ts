@@ -1,6 +1,6 @@
 /** Who decides for a cluster, as parts. All its nodes have the same. */
-import { etcd as connect, etcdDefaults } from '@ganglion/distribution';
-import type { ClusterOptions, EtcdTls } from '@ganglion/distribution';
+import { etcd as connect, resolveEtcdOptions } from '@ganglion/distribution';
+import type { ClusterOptions, etcdDefaults, EtcdTls } from '@ganglion/distribution';
 
 import { readCredential } from './credentials.js';
 import type { TlsFiles } from './credentials.js';
@@ -38,15 +38,16 @@ async function tlsOf(files: Partial<TlsFiles>): Promise<EtcdTls> {
 
 /** An etcd cluster. */
 export const etcd: PartFactory<'consensus', EtcdPartOptions> =
-  nodePart('consensus', import.meta.url, 'etcd', async (options, { clock, timers }) => {
-    const { prefix = etcdDefaults.prefix, tls, passwordFile, ...rest } = options;
-    const access = {
+  nodePart('consensus', import.meta.url, 'etcd', async (options, { id, clock, timers }) => {
+    const { tls, passwordFile, ...rest } = options;
+    // Now: `consensus` is called when the node has joined, or founded, a cluster.
+    const resolved = resolveEtcdOptions({
+      ...rest, id, clock, timers, founders: [],
       ...(tls && { tls: await tlsOf(tls) }),
       ...(passwordFile && { password: await readCredential('password', passwordFile) }),
-    };
+    });
     return {
-      consensus: ({ id, cluster, founders }) => connect({
-        ...rest, ...access, id, founders, clock, timers, prefix: `${prefix}/${cluster}`,
-      }),
+      consensus: ({ cluster, founders }) =>
+        connect({ ...resolved, founders, prefix: `${resolved.prefix}/${cluster}` }),
     };
   });

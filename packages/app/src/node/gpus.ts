@@ -4,7 +4,7 @@ import { AppError, textOf } from '../errors.js';
 import { loadDriver, resolveModule } from '../native-module.js';
 import { nodePart } from './part.js';
 import type { PartFactory } from './part.js';
-import { requireKnown } from './refusals.js';
+import { invalid, requireKnown } from './refusals.js';
 
 /** Where devices are looked for. */
 export interface GpusOptions {
@@ -20,7 +20,11 @@ export const gpus: PartFactory<'gpu', GpusOptions> =
     requireKnown('gpus', options, ['backends', 'native']);
     // Here, so that a node without devices imports no backend.
     const { gpusOf } = await import('@ganglion/gpu');
-    const { DEFAULT_NATIVE } = await import('../drivers.js');
+    const { DEFAULT_NATIVE, DRIVERS } = await import('../drivers.js');
+    const known = Object.keys(DRIVERS).filter((name) => name !== 'metal');
+    const { backends } = options;
+    if (!Array.isArray(backends) || backends.some((name) => !known.includes(name)))
+      throw invalid(`gpus has the backends ${backends}, must be a list of ${known.join(', ')}`);
     const found = await Promise.all(options.backends.map(async (name) => {
       try {
         const module = resolveModule(options.native ?? DEFAULT_NATIVE, root);

@@ -48,7 +48,11 @@ it.each([
   ['listen', 'tcp://127.0.0.1:99999'], ['listen', 'tcp:127.0.0.1:1'],
   ['public', 'tcp://127.0.0.1:99999'], ['public', 'tcp://127.0.0.1'],
 ])('--%s %s is refused as no address', async (flag, address) => {
-  const { options } = parseNodeArguments(['node', '--id=a', `--${flag}`, address]);
+  expect(() => parseNodeArguments(['node', '--id=a', `--${flag}`, address]))
+    .toThrow(`--${flag}: ${address} is not tcp://host:port`);
+  const options = flag === 'listen'
+    ? node(address)
+    : { ...node('tcp://127.0.0.1:1'), publicAddress: address };
   await expect(transportOf(placeOf(options))).rejects.toMatchObject({
     code: 'RUNTIME_TRANSPORT_ADDRESS',
     message: `${address} is not tcp://host:port with a port up to 65535`,

@@ -95,6 +95,7 @@ export const etcdDefaults: Readonly<Required<Omit<EtcdOptions, Parts>>> = Object
   pendingMax: 65_536,
 });
 
+/** With their defaults. */
 export type ResolvedEtcdOptions =
   Readonly<Required<Omit<EtcdOptions, 'tls' | 'user' | 'password'>>> &
   Pick<EtcdOptions, 'tls' | 'user' | 'password'>;
@@ -135,7 +136,7 @@ function requireTls(tls: EtcdTls): void {
   }
 }
 
-/** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
+/** Connects to nothing. @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveEtcdOptions(options: EtcdOptions): ResolvedEtcdOptions {
   refuseUnknownKeys('etcd', options, [...PARTS, ...Object.keys(etcdDefaults)]);
   requireGiven('etcd', options, ['endpoints', 'clock', 'timers']);

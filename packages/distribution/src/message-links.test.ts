@@ -10,9 +10,11 @@ function scene() {
   const time = virtualTime();
   const waiting = { slow: [] as Uint8Array[], quick: [] as Uint8Array[] };
   const handlers = new Map<string, ConnectionHandler>();
+  const closed: string[] = [];
+  const moved = new Map<string, string>();
   const links = new MessageLinks<string>({
     clock: time.clock,
-    addressOf: (peer) => peer,
+    addressOf: (peer) => moved.get(peer) ?? peer,
     encode: (message, to) => encode(text, message, to),
     decode: (frame) => decode(text, frame),
     receive: () => undefined,
@@ -27,14 +29,14 @@ function scene() {
             return frames.length;
           },
           send: (frame) => void frames.push(frame),
-          close: () => undefined,
+          close: () => void closed.push(remote),
         };
       },
     },
   });
   const leave = (peer: keyof typeof waiting): string[] =>
     waiting[peer].splice(0).map((frame) => decode(text, frame));
-  return { time, waiting, handlers, links, leave };
+  return { time, waiting, handlers, closed, moved, links, leave };
 }
 
 it('the first four messages wait for a connection', async () => {
@@ -74,4 +76,28 @@ it('a connection that is lost with frames in it holds no memory back', async () 
   links.send('quick', 'again');
   await time.run(0);
   expect(waiting.slow.map((frame) => decode(text, frame))).toEqual(['again']);
+});
+
+it('beyond 1,024 peers, those that were used least recently lose their connections', async () => {
+  const { time, closed, links } = scene();
+  for (let peer = 0; peer < 1_024; peer += 1) links.send(`${peer}`, 'x');
+  await time.run(0);
+  for (const peer of ['0', 'new', 'newer']) links.send(peer, 'x');
+  expect(closed).toEqual(['1', '2']);
+});
+
+it('a connection to where a peer was is closed when it comes', async () => {
+  const { time, closed, moved, links, leave } = scene();
+  links.send('slow', 'first');
+  moved.set('slow', 'quick');
+  links.send('slow', 'second');
+  await time.run(0);
+  expect([closed, leave('slow'), leave('quick')]).toEqual([['slow'], [], ['second']]);
+});
+
+it('makes no connection when it is closed', async () => {
+  const { handlers, links } = scene();
+  await links.close();
+  links.send('quick', 'x');
+  expect(handlers.size).toBe(0);
 });

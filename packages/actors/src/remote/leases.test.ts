@@ -12,6 +12,7 @@ function holder(onLook: () => void = () => undefined) {
   const time = { nowMs: 0 };
   const clock = { monotonicMs: () => time.nowMs };
   const thread = { words, memory, timers, clock } as ActorThread; // all that leases use
+  const released: string[] = [];
   const leases = new Leases(thread, async (name): Promise<Lease> => ({
     name, epoch: 1,
     isHeld: () => time.nowMs < Number(name),
@@ -20,10 +21,10 @@ function holder(onLook: () => void = () => undefined) {
       onLook();
       return leftMs;
     },
-    release: async () => undefined,
+    release: async () => void released.push(name),
   }));
   const fence = memory.region.plan.sections.system.word + SystemBlock.word.fenceMs;
-  return { leases, time, fenceMs: () => words[fence] };
+  return { leases, time, released, fenceMs: () => words[fence] };
 }
 
 test('a new lease is no reason to look at all the others', async () => {
@@ -55,4 +56,12 @@ test('CLUSTER-C6: a new lease that lasts longer does not put off the fence of ot
   await leases.take('1000', () => undefined);
   await leases.take('9000', () => undefined);
   expect(fenceMs()).toBe(1_000);
+});
+
+test('a lease that comes after the end is given back, and no other is asked for', async () => {
+  const { leases, released } = holder();
+  const late = leases.take('1000', () => undefined);
+  await leases.close();
+  expect([await late, await leases.take('2000', () => undefined), released])
+    .toEqual([undefined, undefined, ['1000']]);
 });

@@ -52,9 +52,9 @@ class Scene {
     return asker.sharded('rooms', Room).of(key).ask.epoch();
   }
 
-  async join(node: string): Promise<void> {
+  async join(node: string, ms?: number): Promise<void> {
     this.nodes.join(node).sharded('rooms', Room);
-    await this.pass();
+    await this.pass(ms);
   }
 
   async pass(ms = 500): Promise<void> {
@@ -80,14 +80,14 @@ class Scene {
 }
 
 /** The shard has gone from b to c, without BUSY, which asks IDLE when the gate opens. */
-async function withStraggler(): Promise<{ readonly visit: Promise<number> }> {
+async function withStraggler(ms?: number): Promise<{ readonly visit: Promise<number> }> {
   scene = new Scene();
   await scene.join('b');
   await scene.nodeOf(IDLE);
   const visit = scene.rooms.of(BUSY).ask.visit(IDLE);
   scene.nodes.system('a').spawn(0, Guard).tell.watch({ room: scene.rooms.of(BUSY) });
   await scene.soon(visit);
-  await scene.join('c');
+  await scene.join('c', ms);
   return { visit };
 }
 
@@ -164,4 +164,15 @@ test('LEASES-1: stragglers end with their lease', async () => {
   const { visit } = await withStraggler();
   scene.nodes.expire(`${LEASE}/stragglers`);
   expect(await scene.soon(visit.catch(String))).toContain('killed');
+});
+
+test.each([LEASE, `${LEASE}/stragglers`])('a move ends, whenever %s is lost', async (lease) => {
+  for (let ms = 0; ms <= 240; ms += 20) {
+    const { visit } = await withStraggler(ms);
+    scene.nodes.expire(lease);
+    await scene.pass(2_000);
+    scene.openGate();
+    expect(await scene.soon(visit.then(String, String)), `${ms} ms`).toMatch(/^\d+$|killed/);
+    expect([await scene.nodeOf(IDLE), await scene.nodeOf(BUSY)], `${ms} ms`).toEqual([3, 3]);
+  }
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { MEASURED } from '../fixtures/cluster-machines.js';
 import type { ClusterMessage } from './messages.js';
-import { decodeMessage, encodeMessage } from './messages.js';
+import { decodeMessage, encodeMessage, isRegistryCommand, isRegistrySnapshot } from './messages.js';
 
 const node = { id: 'a', disk: 'd', start: 1, boot: 'b' };
 const seeker = { id: 'a', disk: 'd', address: 'at a', follows: '', followsDisk: '' };
@@ -81,7 +81,7 @@ describe('a message of the cluster', () => {
     ['a number of no node', {
       kind: 'joined', cluster: 'c', boot: 'b', entry: 5,
       snapshot: {
-        index: 3, changedIndex: 2, registry: { ...registry, nodes: [{ ...node, number: 0 }] },
+        index: 3, changedIndex: 2, registry: { ...registry, nodes: [{ ...member, number: 0 }] },
       },
     }],
     ['a load beyond all', {
@@ -90,4 +90,19 @@ describe('a message of the cluster', () => {
   ])('is not %s', (_name, value) => {
     expect(() => decoded(value)).toThrow(MALFORMED);
   });
+});
+
+it.each([
+  null, { ...node, kind: 'toString' }, { ...node, kind: 'join', start: -1 },
+  { ...node, kind: 'join', start: 0.5 }, { ...node, kind: 'leave', boot: ['b'] },
+])('%j in the log is no command about members', (value) => {
+  expect([{ ...node, kind: 'join' }, value].map(isRegistryCommand)).toEqual([true, false]);
+});
+
+it.each([
+  { nodes: 'a' }, { nodes: [node] }, { lastNumber: '1' }, { lastNumber: 2 ** 16 },
+])('a registry with %j is none', (wrong) => {
+  const snapshots = [{}, wrong]
+    .map((part) => ({ index: 3, changedIndex: 2, registry: { ...registry, ...part } }));
+  expect(snapshots.map(isRegistrySnapshot)).toEqual([true, false]);
 });

@@ -1,8 +1,9 @@
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { virtualTime } from '@ganglion/runtime/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { Feed } from './feed.js';
 import type { FeedOptions } from './feed.js';
+import { OUT_OF_RANGE } from './gateway.js';
 import type { Answer, Stream } from './gateway.js';
 import { base64 } from './group-keys.js';
 import { GroupView } from './group-view.js';
@@ -167,4 +168,29 @@ it('fails when a silent etcd turns out to be wiped', async () => {
   await time.run(SILENCE_MS);
   await tick();
   expect(failures).toMatchObject([{ message: 'its revision is 0, and has been 5' }]);
+});
+
+it('begins anew, without the pages so far, if etcd compacts while it reads', async () => {
+  const { gateway, feed, view } = await following(() => [group(0, 5)]);
+  const body = { header: { revision: '5' }, kvs: [entry('turns/"gone"', 'x', 5)], more: true };
+  vi.spyOn(gateway, 'call').mockResolvedValueOnce({ kind: 'done', body })
+    .mockResolvedValueOnce({ kind: 'refused', code: OUT_OF_RANGE, reason: 'compacted' });
+  expect([(await feed.load()).kind, view.line()]).toEqual(['done', []]);
+});
+
+it('CONSENSUS-2: after a gap it follows nothing until it has read all keys', async () => {
+  const { gateway, tick, wires } = await following(() => [group(0, 5)]);
+  const first = await tick();
+  const call = vi.spyOn(gateway, 'call').mockResolvedValueOnce({ kind: 'lost', reason: 'x' });
+  await first.write({ canceled: true, compact_revision: '7' });
+  expect(wires).toHaveLength(1);
+  await tick();
+  expect([wires.length, call.mock.calls.length]).toEqual([2, 2]);
+});
+
+it('closes a connection that comes after its own end', async () => {
+  const { feed, tick } = await following(() => [group(0, 5)]);
+  const coming = tick();
+  feed.close();
+  expect((await coming).isClosed).toBe(true);
 });

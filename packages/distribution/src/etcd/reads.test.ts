@@ -20,3 +20,16 @@ it.each([
   await eventLoopTurn();
   expect(outcomes).toEqual([outcome]);
 });
+
+it('a refusal rejects the reads that had asked, and a later one asks for itself', async () => {
+  const answers = [{ kind: 'refused', code: 7, reason: 'no' }, { kind: 'done', body: {} }];
+  const reads = new Reads({
+    prefix: '/g',
+    max: 2,
+    gateway: { call: async () => answers.shift() } as Caller,
+    view: { group: { revision: 0 } } as GroupView,
+    failed: () => undefined,
+  });
+  expect(await Promise.allSettled([reads.read(), reads.read()]))
+    .toMatchObject([{ reason: { code: 'DISTRIBUTION_ETCD_REFUSED' } }, { status: 'fulfilled' }]);
+});

@@ -84,3 +84,13 @@ it('SESSION-1: goes back from a silent endpoint to one that was slow', async () 
   await pass(200);
   expect(gateway.endpoint).toBe('0');
 });
+
+it('CONSENSUS-4: a renewal that comes for a grant that was given up is void', async () => {
+  const { etcd, made, pass } = session(300);
+  await pass(1_100);
+  expect(etcd.asked.at(-1)?.[0]).toBe('/v3/lease/keepalive');
+  const { grant } = made;
+  void made.end();
+  await pass(300);
+  expect(grant?.isValid).toBe(false);
+});

@@ -647,3 +647,25 @@ it('an arrival is progress, although who hears of it sends the next frame', asyn
     expect(told).toEqual([]);
   }
 });
+
+const welcome = (received: number): Uint8Array =>
+  encodeWelcome({ session: { boot: 1, number: 1 }, received, frameBytesMax: 65_536 });
+
+describe('a link that is answered with', () => {
+  it.each([
+    ['noise for a welcome', [bytes('?')]],
+    ['a welcome that has more than was sent', [welcome(7)]],
+    ['noise for an acknowledgement', [welcome(0), bytes('?')]],
+    ['an acknowledgement of what was not sent', [welcome(0), encodeAcknowledgement(7)]],
+  ])('%s counts that, closes, and keeps its frame', async (_name, answers) => {
+    const { network, start, pass, told } = linkScene();
+    const a = await start('a');
+    await memoryTransport({ network }).listen('b', (connection) => ({
+      onFrame: () => answers.splice(0, 1).forEach((answer) => connection.send(answer)),
+      onClose: () => void told.push('closed'),
+    }));
+    a.send('b', bytes('x'));
+    await pass(10);
+    expect([a.refusals.malformed, told, a.bufferedBytes('b')]).toEqual([1, ['closed'], 1]);
+  });
+});

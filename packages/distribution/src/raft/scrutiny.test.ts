@@ -66,6 +66,8 @@ describe('SCRUTINY-1: a follower with two committed entries', () => {
     ['an overfull snapshot', { kind: 'snapshot', snapshot: { ...snapshot, data: OVERFULL } }],
     ['a snapshot of a term to come', { kind: 'snapshot', snapshot: { ...snapshot, term: 3 } }],
     ['a fetched snapshot of noise', { ...fetched(), snapshot: { ...snapshot, data: NOISE } }],
+    ['a fetched snapshot of a term to come', { ...fetched(), snapshot: { ...snapshot, term: 3 } }],
+    ['a commit beyond the log in its own name', { ...heartbeat(3), from: 'a' }],
     ['a snapshot with entries', { ...fetched(empty(10, 1)), snapshot }],
     ['a stranger\'s commit beyond the log', { ...heartbeat(3), from: 'x' }],
     ['the last term that there is', { ...heartbeat(2), term: Number.MAX_SAFE_INTEGER }],
@@ -75,6 +77,14 @@ describe('SCRUTINY-1: a follower with two committed entries', () => {
     expect(await say({ ...append(2, 2, empty(3, 2)), committed: 3 })).toBe(true);
     expect(member.status()).toMatchObject({ leader: 'b', committedEntry: 3 });
   });
+
+  it.each([{ term: 1 }, { to: 'z' }, { to: 'z', from: 'x' }])(
+    'takes no notice of a commit beyond its log with %j', async (stray) => {
+      const { member, say } = await following();
+      expect(await say({ ...heartbeat(3), ...stray })).toBe(true);
+      await say({ ...append(2, 2, empty(3, 2), empty(4, 2)), committed: 4 });
+      expect(member.status()).toMatchObject({ leader: 'b', committedEntry: 4 });
+    });
 
   it('takes a snapshot that is one', async () => {
     const { member, say } = await following();

@@ -121,3 +121,23 @@ it('CONSENSUS-6: a claim that its cancel has overtaken is none, in a snapshot ne
   other.restore(state.save());
   expect(other.claimants().map(({ node }) => node)).toEqual(['b']);
 });
+
+it('GROUP-2: a late expiry of one session does not end the next', () => {
+  const state = new GroupState();
+  state.apply(issued('a', 1, acquire('x')));
+  const [first] = state.claimants();
+  state.apply(issued('a', 1, acquire('x'), 2));
+  expect(state.expire({ kind: 'expire', ...first })).toEqual([]);
+});
+
+it('CLUSTER-C6: a lease ends by no release of an earlier epoch, and no cancel of another', () => {
+  const state = new GroupState();
+  const release = (ticket: number, epoch: number): readonly string[] =>
+    texts(state.apply(issued('a', ticket, { kind: 'release', name: 'x', epoch })));
+  for (const node of 'ab') for (const ticket of [1, 2])
+    state.apply(issued(node, ticket, acquire('x')));
+  state.apply(issued('b', 3, { kind: 'cancel', name: 'x', claim: 2 }));
+  expect(release(3, 1)).toContain('a 2 held 2');
+  expect(release(4, 1)).toEqual(['a 4 done']);
+  expect(release(5, 2)).toContain('b 1 held 3');
+});

@@ -18,6 +18,7 @@ it('a read that is confirmed resolves only when its index is applied', () => {
   const resolved: number[] = [];
   for (const index of [5, 4])
     reads.confirm(reads.add(() => void resolved.push(index), () => undefined), index, 4);
+  reads.settle(4);
   expect(resolved).toEqual([4]);
   reads.settle(5);
   expect([resolved, reads.size]).toEqual([[4, 5], 0]);

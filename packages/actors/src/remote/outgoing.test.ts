@@ -1,0 +1,65 @@
+/** Mail for a node that takes it more slowly than it comes. */
+import { expect, test, vi } from 'vitest';
+import { near, standIn } from '../fixtures/near-node.js';
+import type { Link } from '../fixtures/near-node.js';
+import { FrameKind } from './frame.js';
+
+const FULL_BYTES = 2 ** 24;
+
+const tellsOf = ({ sent }: Link) => sent.filter(({ kind }) => kind === FrameKind.tell);
+
+async function scene(mailboxCapacity: number) {
+  const node = near({ mailboxCapacity, heapMiB: 32 });
+  const pass = async (): Promise<void> => {
+    for (let step = 0; step < 10; step += 1) {
+      await node.system.settle();
+      await node.system.time.run(10);
+    }
+  };
+  return { ...node, pass, total: await standIn(node, 1), other: await standIn(node, 2) };
+}
+
+test.each<[string, (link: Link, isFull: boolean) => void]>([
+  ['has 16 MiB', (link, isFull) => void (link.bufferedBytes = () => FULL_BYTES - (isFull ? 0 : 1))],
+  ['refuses more', (link, isFull) => void (link.isFull = isFull)],
+])('OUTGOING-1: a link that %s fills the mailbox, and no mail is lost', async (_name, fill) => {
+  const { link, system, total, pass } = await scene(8);
+  fill(link, true);
+  const taken: number[] = [];
+  await expect(async () => {
+    for (let by = 0; by < 16; by += 1) {
+      total.tell.add({ by });
+      taken.push(by);
+      await system.settle();
+    }
+  }).rejects.toMatchObject({ code: 'ACTORS_MAILBOX_FULL' });
+  expect(tellsOf(link)).toEqual([]);
+  fill(link, false);
+  await pass();
+  expect(tellsOf(link).map(({ payload }) => payload[0])).toEqual(taken);
+});
+
+test('many large messages do not keep those for another actor waiting', async () => {
+  const { link, total, other, pass } = await scene(256);
+  for (const each of [total, other])
+    for (let sent = 0; sent < 20; sent += 1) each.tell.note('x'.repeat(100_000));
+  await pass();
+  const receivers = tellsOf(link).map(({ low }) => low);
+  expect([receivers.length, new Set(receivers.slice(0, 20)).size]).toEqual([40, 2]);
+});
+
+test('a node leaves only after the mail that a full link has held back', async () => {
+  const { link, system, total, pass } = await scene(8);
+  const leave = vi.spyOn(link, 'leave');
+  link.isFull = true;
+  for (const by of [1, 2]) {
+    total.tell.add({ by });
+    await pass();
+  }
+  void system.leave();
+  await pass();
+  expect(leave).not.toHaveBeenCalled();
+  link.isFull = false;
+  await pass();
+  expect([tellsOf(link).length, leave.mock.calls.length]).toEqual([2, 1]);
+});

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+import { FollowerProgress } from './follower-progress.js';
+
+it('PROGRESS-2: neither an answer nor a late refusal has a stream sent again', () => {
+  const progress = new FollowerProgress(1, 8);
+  progress.reached(0);
+  for (const last of [3, 6]) progress.sent(last);
+  progress.reached(3);
+  progress.refused(3, 0);
+  expect([progress.match, progress.next, progress.wants(6)]).toEqual([3, 7, false]);
+});
+
+it('PROGRESS-2: a probe goes on only by its own refusal', () => {
+  const progress = new FollowerProgress(6, 8);
+  progress.sent(9);
+  progress.refused(8, 2);
+  expect([progress.next, progress.wants(9)]).toEqual([6, false]);
+  progress.refused(5, 2);
+  expect([progress.next, progress.wants(9)]).toEqual([3, true]);
+});
+
+it('a snapshot goes again at the next count, and not with each heartbeat', () => {
+  const progress = new FollowerProgress(1, 8);
+  progress.sentSnapshot();
+  progress.answered(9);
+  expect(progress.wants(9)).toBe(false);
+  progress.count();
+  expect(progress.wants(9)).toBe(true);
+});

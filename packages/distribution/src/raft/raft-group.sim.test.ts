@@ -104,6 +104,36 @@ const MISTAKES: readonly Mutation[] = [
 
 const MISTAKES_WITH_OBSERVERS: readonly Mutation[] = [
   {
+    name: 'skips the disk for a vote in a term that it has stored',
+    file: 'raft-node.ts',
+    right: 'this.#hardState.vote === this.#storedHardState.vote',
+    wrong: 'true',
+  },
+  {
+    name: 'skips the joint configuration if the voters stay as many',
+    file: 'leader.ts',
+    right: ' && voters.every((id) => outgoing.includes(id))',
+    wrong: '',
+  },
+  {
+    name: 'skips the commit of a joint configuration',
+    file: 'raft-node.ts',
+    right: 'this.#leader === undefined || index > this.#log.committed',
+    wrong: 'this.#leader === undefined',
+  },
+  {
+    name: 'skips the commit of one change before the next',
+    file: 'leader.ts',
+    right: 'index > log.committed || configuration.outgoing',
+    wrong: 'configuration.outgoing',
+  },
+  {
+    name: 'skips the disk for the term that it leads',
+    file: 'messages.ts',
+    right: 'isTermStored && mayPrecedeStorage(each)',
+    wrong: 'mayPrecedeStorage(each)',
+  },
+  {
     name: 'changes all voters at once',
     file: 'leader.ts',
     right: 'outgoing: isSame ? [] : outgoing',

@@ -39,6 +39,14 @@ function commitAlone(): void {
   });
 }
 
+function storeNoVotes(): void {
+  const { ready } = RaftNode.prototype;
+  vi.spyOn(RaftNode.prototype, 'ready').mockImplementation(function (this: RaftNode) {
+    const work = ready.call(this);
+    return work?.hardState ? { ...work, hardState: { ...work.hardState, vote: undefined } } : work;
+  });
+}
+
 function loseWrites(): void {
   vi.spyOn(Replica.prototype, 'do').mockImplementation(async ({ kind }) =>
     ({ output: kind === 'compareAndSet' ? false : undefined }));
@@ -54,6 +62,7 @@ describe('CLUSTER-C9: the simulation of clusters', { tags: 'long' }, () => {
     ['log matching', emptyCommands],
     ['leader completeness', commitAlone],
     ['state machine safety', commitAlone],
+    ['stored promises', storeNoVotes],
     ['linearizability: window 1', loseWrites],
     ['linearizability: window 2', loseWrites],
     ['an uncaught error', throwAtMessages],

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Entry, RaftStatus, RaftWitness, Ready, Snapshot } from '../raft/contract.js';
+import { RaftConduct } from './raft-conduct.js';
 
 /** The log of one start of a node, and up to which index each property was checked on it. */
 class LogCopy {
@@ -68,15 +69,18 @@ export class RaftSafety {
   /** For one start of a node. */
   witness(id: string): RaftWitness {
     const log = new LogCopy(id);
+    const conduct = new RaftConduct((rule, account) => this.#fail(rule, `${id} ${account}`));
     return {
       began: (stored) => {
         if (stored.snapshot.index > 0) this.#counts.startsFromSnapshots += 1;
         log.take(stored);
+        conduct.began(stored);
       },
       stepped: (status, ready) => {
         this.#counts.steps += 1;
         if (ready.snapshot !== undefined) this.#counts.snapshotsInstalled += 1;
         log.take(ready);
+        conduct.stepped(status, ready);
         const isLeader = status.role === 'leader';
         // A sole voter wins before its term is stored. Until then a crash undoes that unseen.
         if (isLeader && ready.hardState !== undefined) return;

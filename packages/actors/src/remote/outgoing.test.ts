@@ -63,3 +63,16 @@ test('a node leaves only after the mail that a full link has held back', async (
   await pass();
   expect([tellsOf(link).length, leave.mock.calls.length]).toEqual([2, 1]);
 });
+
+test('and only when what the link has taken has arrived', async () => {
+  const { link, system, total, pass } = await scene(8);
+  const leave = vi.spyOn(link, 'leave');
+  total.tell.add({ by: 1 });
+  link.bufferedBytes = () => 1;
+  void system.leave();
+  await pass();
+  expect(leave).not.toHaveBeenCalled();
+  link.bufferedBytes = () => 0;
+  await pass();
+  expect(leave).toHaveBeenCalledOnce();
+});

@@ -130,3 +130,21 @@ test('CONSENSUS-6: who has given up its wait for a lease is passed over', async 
   expect(await givenUp).toBe('enough');
   expect((await next).epoch).toBe(2);
 });
+
+test.each(['leave', 'stop'] as const)(
+  'after the %s of a node it is gone, and then what waits for it comes back', async (end) => {
+    const { time, a, b } = await seats('a', 'b');
+    const told: string[] = [];
+    a.seat.take({
+      changed: ({ state }) => void told.push(state),
+      returned: (_to, _frame, cause) => void told.push(cause),
+      receive: () => undefined,
+      ended: () => undefined,
+      attachments: { allocate: () => undefined, free: () => undefined },
+    });
+    a.seat.send('b', new Uint8Array(8));
+    void b.member[end]();
+    for (let seconds = 0; seconds < 120 && !told.includes('gone'); seconds += 1)
+      await time.run(1_000);
+    expect(told.slice(-2)).toEqual(['gone', 'notDelivered']);
+  });

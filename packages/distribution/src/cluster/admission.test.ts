@@ -1,5 +1,5 @@
 import { memoryStorage } from '@ganglion/runtime';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import type { Consensus } from '../contract.js';
 import { single } from '../single/single.js';
 import { Admission } from './admission.js';
@@ -33,7 +33,7 @@ function door() {
     const command = encodeCommand({ kind: 'remove', id: of.id, boot: of.boot });
     await log.reached(await group.propose(command));
   };
-  return { log, sent, ask, remove, admission };
+  return { group, log, sent, ask, remove, admission };
 }
 
 it('a node is no member anew while the group still has its old disk', async () => {
@@ -98,4 +98,15 @@ it('REGISTRY-4: a superseded node does not let itself in', async () => {
   expect(await admission.admit(node('b', 3), { isOwn: true }))
     .toMatch(/^b has joined with another storage/);
   expect(log.registry.node('b')).toBeUndefined();
+});
+
+it('CLUSTER-C3: a node is told no entry that lies before its own join', async () => {
+  const { group, sent, ask } = door();
+  await ask(node('a'));
+  const status = vi.spyOn(group, 'status');
+  for (const [committedIndex, committedEntry] of [[0, 4], [1, 5]]) {
+    status.mockReturnValue({ role: 'leader', leader: 'a', committedIndex, committedEntry });
+    await ask(node('a'));
+  }
+  expect(sent.slice(1)).toMatchObject([{ kind: 'joined', entry: 5 }]);
 });

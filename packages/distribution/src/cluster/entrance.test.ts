@@ -171,3 +171,24 @@ it('SEEKERS-1: who has left the founding to a node that is gone says so', async 
   expect(b).toContain('; this node leaves the founding to a, for as long as it has its storage;');
   expect(c).toContain('2 of the 3 nodes that are to found the cluster shop have met');
 });
+
+it('answers to another start of its id mean nothing to a node', async () => {
+  const machines = new ClusterMachines();
+  await machines.pass(machines.join('a', { bootstrap: true }));
+  const { pass } = Entrance.prototype;
+  const snapshot = { index: 1, changedIndex: 1, registry: { nodes: [], lastNumber: 0, gone: [] } };
+  const spy = vi.spyOn(Entrance.prototype, 'pass').mockImplementation(function (this: Entrance) {
+    spy.mockRestore();
+    this.receive({ kind: 'refused', boot: 'other', reason: 'no' });
+    this.receive({ kind: 'joined', boot: 'other', cluster: 'other', entry: 1, snapshot });
+    machines.time.timers.after(1_000, () => {
+      this.receive({ kind: 'earlierStarts', boot: 'other', starts: 7 });
+      machines.network.heal();
+    });
+    return pass.call(this);
+  });
+  machines.isolate('b');
+  const b = await machines.pass(machines.join('b'));
+  await machines.time.run(2_000); // until gossip has told it of a
+  expect(b.nodes()).toMatchObject([{ id: 'a' }, { id: 'b', start: 1 }]);
+});

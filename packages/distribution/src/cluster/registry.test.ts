@@ -87,3 +87,12 @@ it('takes no more members than its limit', () => {
   expect(join(registry, node('one more'))).toBeUndefined();
   expect(join(registry, node('n7', 2))).toBe(MEMBERS_MAX + 1);
 });
+
+it('remembers as many that went as there may be members, the latest', () => {
+  const registry = new Registry();
+  for (let count = 0; count <= MEMBERS_MAX; count += 1) {
+    join(registry, node(`${count}`));
+    registry.apply({ kind: 'leave', ...node(`${count}`) }, 1);
+  }
+  expect(['0', '1'].map((id) => registry.startsBefore(id))).toEqual([0, 1]);
+});

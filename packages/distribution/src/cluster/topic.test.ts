@@ -12,6 +12,7 @@ describe('topics of one log', () => {
     await runs.propose(bytes('two'));
     await shared.propose(bytes('{"of":"nobody"}'));
     expect(await names.propose(bytes('three'))).toBe(4);
+    for (const alike of ['nodes', 'namesakes']) await topic(shared, alike).propose(bytes('four'));
     await shared.stop();
     const seen: [number, string][] = [];
     for await (const { index, command } of names.committed(1)) {

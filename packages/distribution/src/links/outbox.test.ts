@@ -188,3 +188,43 @@ it.each([
   outbox.end();
   expect(returned).toEqual(expected);
 });
+
+it('LINK-2: what waits comes back if the same start has forgotten the session', () => {
+  const { returned, push, handOut, welcome } = outboxScene();
+  welcome(0);
+  push(1);
+  handOut();
+  welcome(0, { ...SESSION, number: 2 });
+  expect([returned, handOut()]).toEqual([[[1, 'unknown']], []]);
+});
+
+it('LINK-3: a receipt that was overtaken takes nothing back', () => {
+  const { outbox, returned, push, handOut, welcome } = outboxScene();
+  welcome(0);
+  for (const frame of [1, 2, 3]) {
+    push(frame);
+    handOut();
+  }
+  for (const received of [2, 1]) outbox.confirm({ session: SESSION, received });
+  outbox.end();
+  expect(returned).toEqual([[3, 'unknown']]);
+});
+
+it('counts no frame when all have arrived, together or as they are', () => {
+  const { outbox, push, handOut, welcome } = outboxScene();
+  welcome(0);
+  push(1, 2, 3);
+  outbox.push(new Uint8Array(LARGE_BYTES));
+  outbox.acknowledge(handOut().length);
+  expect([outbox.count, outbox.bytes]).toEqual([0, 0]);
+});
+
+it('hands out no more when 32 MiB are on their way', () => {
+  const { outbox, handOut, welcome } = outboxScene();
+  const large = new Uint8Array(65_536);
+  welcome(0);
+  for (let count = 0; count < 600; count += 1) outbox.push(large);
+  expect(handOut()).toHaveLength(512);
+  outbox.acknowledge(2);
+  expect(handOut()).toHaveLength(2);
+});

@@ -1,0 +1,68 @@
+/** Whom the reference to one key asks for its actor, and when. */
+import { virtualTime } from '@ganglion/runtime/testing';
+import { expect, test } from 'vitest';
+import { epochFields } from './frame.js';
+import type { Frame } from './frame.js';
+import type { Peer, StandIn } from './peer.js';
+import type { ActorRequest } from './request.js';
+import { shardOf } from './shard-map.js';
+import { ShardRoutes } from './shard-routes.js';
+import type { ShardRoutesParts } from './shard-routes.js';
+import { missing } from './told-exit.js';
+
+const [B, C] = ['b', 'c'].map((id): Partial<Peer> => ({ id, send: () => undefined })) as Peer[];
+const about = (epoch: number): Frame => ({
+  ...epochFields(epoch), detail: shardOf('key'), payload: new TextEncoder().encode('rooms'),
+}) as Frame;
+
+/** The reference has mail, and has asked b, who holds the shard in epoch 2. */
+function scene() {
+  const { clock, timers, run } = virtualTime();
+  const asked: string[] = [];
+  const routes = new ShardRoutes({
+    thread: { timers, blockOf: () => 0, mail: { hasMail: () => true } },
+    requests: {
+      ask: ({ peer }: StandIn) => asked.push(`${peer.id} ${clock.monotonicMs()}`),
+      forget: () => asked.push('given up'),
+    },
+  } as unknown as ShardRoutesParts); // all that a reference without an actor needs
+  const standIn = {} as StandIn;
+  routes.want(standIn, { sharded: 'rooms', name: 'key' } as ActorRequest);
+  routes.held(B, about(2));
+  const refuse = (reason: 'startFailed' | 'noActor', ms: number): Promise<unknown> => {
+    routes.lost(standIn, missing(reason, 'no'));
+    return run(ms);
+  };
+  return { routes, standIn, asked, refuse };
+}
+
+test('a holder that is full is asked ever more seldom, another soon again', async () => {
+  const { asked, refuse } = scene();
+  for (const ms of [100, 200, 400, 800, 1_000]) await refuse('startFailed', ms);
+  await refuse('noActor', 1_000);
+  expect(asked).toEqual([0, 100, 300, 700, 1_500, 2_500, 2_600].map((ms) => `b ${ms}`));
+});
+
+test('SHARD-4: one question is open at a time, and goes to the latest holder', () => {
+  const { routes, standIn, asked } = scene();
+  routes.look(standIn);
+  routes.held(C, about(3));
+  expect(asked).toEqual(['b 0', 'given up', 'c 0']);
+});
+
+test('SHARD-4: a shard is closed with its holder, and not with an earlier one', async () => {
+  const { routes, asked, refuse } = scene();
+  routes.closing(C, about(1));
+  routes.forget(C);
+  await refuse('noActor', 100);
+  routes.forget(B);
+  await refuse('noActor', 100);
+  expect(asked).toEqual(['b 0', 'b 100']);
+});
+
+test('SHARD-5: a holder that gives its shard up is asked no more', async () => {
+  const { routes, asked, refuse } = scene();
+  routes.closing(B, about(2));
+  await refuse('noActor', 100);
+  expect(asked).toEqual(['b 0']);
+});

@@ -32,3 +32,8 @@ it('nor is a socket whose path does not begin at the root', () => {
   expect(parse('--listen=unix:/a', '--join=unix:/b:0').seeds).toEqual(['unix:/b:0']);
   expect(() => parse('--listen=unix:/a', '--join=unix:b')).toThrow('"unix:b" is not unix:/path');
 });
+
+it('an address without a scheme is told that of the node, unless help is asked for', () => {
+  expect(() => parse('--public=localhost:1')).toThrow('localhost:1 is not tcp://host:port');
+  expect(parseNodeArguments(['node', '--listen=x', '--help']).help).toBe(true);
+});

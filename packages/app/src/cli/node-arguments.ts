@@ -119,8 +119,8 @@ function sourcesOf<F extends { has(name: Name): boolean }>(line: F, file: F): (n
   return sourceOf;
 }
 
-function requireAddress(name: Name, address: string): void {
-  const scheme = schemeOf(address);
+function requireAddress(name: Name, address: string, listen: string): void {
+  const scheme = schemeOf(address.includes(':/') ? address : listen);
   try {
     if (scheme === 'unix') parseUnixPath(address);
     else parseHostPort(address, scheme || 'scheme');
@@ -136,7 +136,7 @@ function seedsOf(join: string, listen: string): readonly string[] {
   for (const seed of seeds) {
     if (schemeOf(seed) !== scheme)
       throw usage(`--join ${seed} and --listen ${listen} must have one scheme`);
-    requireAddress('join', seed);
+    requireAddress('join', seed, listen);
     if (/:\/\/.*:0+$/.test(seed)) throw usage(`--join ${seed} has port 0, at which nobody listens`);
   }
   return seeds;
@@ -175,9 +175,11 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
   const secretFile = text('secret-file');
   const listen = text('listen') ?? LISTEN;
   const publicAddress = text('public');
-  transportFor(listen, {}); // names the schemes that there are
-  requireAddress('listen', listen);
-  if (publicAddress !== undefined) requireAddress('public', publicAddress);
+  if (!help) {
+    transportFor(listen, {}); // names the schemes that there are
+    requireAddress('listen', listen, listen);
+    requireAddress('public', publicAddress ?? listen, listen);
+  }
   const own = `nodes/${id}`;
   const module = script === undefined ? undefined : resolve(script);
   return {

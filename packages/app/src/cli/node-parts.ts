@@ -33,6 +33,10 @@ function transportOf(listen: string, files: string): NodePart<'transport'> {
   return transportFor(listen, { tls: { certificateFile, keyFile, authorityFile } });
 }
 
+function listOf(text: string | undefined): readonly string[] | undefined {
+  return text?.split(',').map((item) => item.trim());
+}
+
 function dnsOf(name: string): NodePart<'discovery'> {
   const [, host, port] = /^([^:]+):(\d+)$/.exec(name) ?? [];
   if (host === undefined) throw usage(`--dns is ${name}, must be HOST:PORT`);
@@ -42,10 +46,10 @@ function dnsOf(name: string): NodePart<'discovery'> {
 /** @throws AppError APP_USAGE */
 export function partsOf(text: Text, listen: string): Partial<NodeOptions> {
   const [files, name, path] = [text('tls'), text('dns'), text('seed-file')];
-  const endpoints = text('etcd')?.split(',').map((endpoint) => endpoint.trim());
+  const endpoints = listOf(text('etcd'));
   // The parts refuse other names.
   const network = text('network') as SwimPartOptions['network'];
-  const backends = text('gpus')?.split(',') as GpusOptions['backends'] | undefined;
+  const backends = listOf(text('gpus')) as GpusOptions['backends'] | undefined;
   return {
     ...(files !== undefined && { transport: transportOf(listen, files) }),
     ...(name !== undefined && { discovery: dnsOf(name) }),

@@ -1,12 +1,15 @@
 /** Who decides for a cluster, as parts. All its nodes have the same. */
-import { etcd as connect, resolveEtcdOptions } from '@ganglion/distribution';
-import type { ClusterOptions, etcdDefaults, EtcdTls } from '@ganglion/distribution';
+import { etcd as connect, etcdDefaults, resolveEtcdOptions } from '@ganglion/distribution';
+import type { ClusterOptions, EtcdTls } from '@ganglion/distribution';
 
 import { readCredential } from './credentials.js';
 import type { TlsFiles } from './credentials.js';
 import { nodePart } from './part.js';
 import type { PartFactory } from './part.js';
 import { requireKnown } from './refusals.js';
+
+/** As long as the id of a cluster. */
+const ANY_CLUSTER = '0'.repeat(16);
 
 /** As `joinCluster` has them. */
 export type RaftPartOptions = Pick<ClusterOptions, 'votersMax' | 'compaction'>;
@@ -39,15 +42,15 @@ async function tlsOf(files: Partial<TlsFiles>): Promise<EtcdTls> {
 /** An etcd cluster. */
 export const etcd: PartFactory<'consensus', EtcdPartOptions> =
   nodePart('consensus', import.meta.url, 'etcd', async (options, { id, clock, timers }) => {
-    const { tls, passwordFile, ...rest } = options;
+    const { prefix = etcdDefaults.prefix, tls, passwordFile, ...rest } = options;
     // Now: `consensus` is called when the node has joined, or founded, a cluster.
     const resolved = resolveEtcdOptions({
-      ...rest, id, clock, timers, founders: [],
+      ...rest, id, clock, timers, founders: [], prefix: `${prefix}/${ANY_CLUSTER}`,
       ...(tls && { tls: await tlsOf(tls) }),
       ...(passwordFile && { password: await readCredential('password', passwordFile) }),
     });
     return {
       consensus: ({ cluster, founders }) =>
-        connect({ ...resolved, founders, prefix: `${resolved.prefix}/${cluster}` }),
+        connect({ ...resolved, founders, prefix: `${prefix}/${cluster}` }),
     };
   });

@@ -8,7 +8,7 @@ import type { NodeOptions } from './options.js';
  * actors and stays a member, which the others find silent; `leave` is for good.
  * @param components parts of one's own; `cluster` replaces all that the options say of one
  * @throws AppError APP_OPTION_INVALID; ActorsError as `createActorSystem` does, with what refused
- *   the node as its text, and the code of that as `cause.code`
+ *   the node as its text, and the code of that, if any, as `cause.code`
  */
 export async function createNode(
   options: NodeOptions,

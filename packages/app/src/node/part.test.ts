@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { rootCertificates } from 'node:tls';
 
 import { swimPresets } from '@ganglion/distribution';
+import { nodeRuntime } from '@ganglion/runtime';
 import { expect, it } from 'vitest';
 
 import { parseNodeArguments } from '../cli/node-arguments.js';
@@ -109,7 +110,8 @@ it('the command line chooses parts', () => {
 });
 
 it('spaces beside the commas of a list are no part of an address', () => {
-  expect(parse('--join=tcp://b:1, tcp://c:1, ', '--etcd=x, y')).toMatchObject({
+  expect(parse('--join=tcp://b:1, tcp://c:1, ', '--etcd=x, y', '--gpus= cuda')).toMatchObject({
+    gpu: gpus({ backends: ['cuda'] }),
     seeds: ['tcp://b:1', 'tcp://c:1'], consensus: etcd({ endpoints: ['x', 'y'] }),
   });
 });
@@ -123,4 +125,13 @@ it('a node that listens at a path cannot look for others by DNS', async () => {
 it('a node without options is refused in a sentence', () => {
   expect(() => placeOf(undefined as never))
     .toThrow('the options of a node are undefined, must be an object');
+});
+
+it('the options of etcd are looked at before there is a cluster', async () => {
+  const context = { ...CONTEXT, ...nodeRuntime(), id: 'a' };
+  const make = (endpoint: string, prefix: string) =>
+    makePart(etcd({ endpoints: [endpoint], prefix }), context);
+  await make('http://a:1', '');
+  await expect(make('http://a:0', '')).rejects.toThrow('endpoint http://a:0 is none');
+  await expect(make('http://a:1', 'x'.repeat(1_020))).rejects.toThrow('prefix has 1037');
 });

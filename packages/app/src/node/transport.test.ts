@@ -138,3 +138,10 @@ it('the paths of a configuration begin at its folder', () => {
   expect(parseNodeArguments(['node', '--config', file]).options)
     .toMatchObject({ folder: join(folder, 'data'), secretFile: join(folder, 'secret') });
 });
+
+it('wss: goes with a credential, and ws: without', async () => {
+  const secret = join(folder, 'secret');
+  writeFileSync(secret, 'a secret of many bytes');
+  for (const options of [node('wss://localhost:1'), node('ws://localhost:1', secret)])
+    await expect(transportOf(placeOf(options))).rejects.toThrow('must be wss: with a credential');
+});

@@ -78,8 +78,11 @@ export const tcp: PartFactory<'transport', TransportPartOptions> = nodePart(
 
 /** For `ws://host:port`, with a credential `wss://host:port`. */
 export const ws: PartFactory<'transport', TransportPartOptions> = nodePart(
-  'transport', import.meta.url, 'ws',
-  async (options, node) => wsTransport(await secured(options, node)));
+  'transport', import.meta.url, 'ws', async (options, node) => {
+    const settings = await secured(options, node);
+    if (schemeOf(node.listen) === (settings.security ? 'wss' : 'ws')) return wsTransport(settings);
+    throw invalid(`listen is ${node.listen}, must be wss: with a credential and ws: without`);
+  });
 
 /** For `unix:/path`. */
 export const unix: PartFactory<'transport', SocketTransportOptions> = nodePart(

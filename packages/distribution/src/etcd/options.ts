@@ -106,10 +106,10 @@ const PARTS = [
 
 function requireEndpoint(endpoint: string): void {
   if (URL.canParse(endpoint)) {
-    const { protocol, href, origin } = new URL(endpoint);
-    if (/^https?:$/.test(protocol) && href === `${origin}/`) return;
+    const { protocol, href, origin, port } = new URL(endpoint);
+    if (/^https?:$/.test(protocol) && href === `${origin}/` && port !== '0') return;
   }
-  const shown = withoutLogin(endpoint);
+  const shown = withoutLogin(String(endpoint));
   const message = `endpoint ${shown} is none: write http://HOST:PORT or https://HOST:PORT`;
   throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
 }

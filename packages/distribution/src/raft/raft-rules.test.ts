@@ -104,13 +104,13 @@ describe('CLUSTER-C7: a leader', () => {
     expect([ready?.urgent, ready?.messages.at(-1)?.kind]).toEqual([[], 'append']);
   });
 
-  it('§4.3: needs both majorities to exchange one voter for another', () => {
+  it.each(['cd', 'dc'])('§4.3: needs both majorities to exchange a voter: %s', ([first, last]) => {
     const { node, hear } = leader();
     node.reconfigure(['a', 'b', 'd'], []);
     hear();
-    hear({ kind: 'appended', from: 'd', term: 3, index: 4 });
+    hear({ kind: 'appended', from: first, term: 3, index: 4 });
     expect(node.status.committed).toBe(3);
-    hear({ kind: 'appended', from: 'c', term: 3, index: 4 });
+    hear({ kind: 'appended', from: last, term: 3, index: 4 });
     expect(node.status.committed).toBe(4);
   });
 

@@ -332,3 +332,28 @@ describe('options', () => {
     expect(nodeOf(swimPresets[name]).state).toBe('alive');
   });
 });
+
+/** What is due at a node of five when the shortest time-out of a suspicion of b has passed. */
+function dueAfter(accusers: readonly (string | undefined)[]): readonly string[] {
+  const node = nodeOf({ suspicionFactor: 4, probeIntervalMs: 1_000 });
+  const suspicions = accusers.map((by) => fact('b', { state: 'suspect', ...(by && { by }) }));
+  receive(node, message('c', { kind: 'gossip' }, [fact('d'), fact('e'), ...suspicions]));
+  for (let nowMs = 0; nowMs < 4_000; nowMs += 100) tick(node, nowMs);
+  node.tick(4_000);
+  return node.take().events.filter(({ kind }) => kind === 'removalDue').map(({ id }) => id);
+}
+
+it('Lifeguard: only other accusers, by name, make a removal due sooner', () => {
+  expect([['a', 'd', 'e'], ['a', 'd', 'd'], ['a', 'd', undefined]].map(dueAfter))
+    .toEqual([['b'], [], []]);
+});
+
+it('a probe that has no answer goes by way of members that are alive, not its target', () => {
+  const node = nodeOf({ indirectProbes: 9 });
+  const facts = [fact('c'), fact('d'), fact('x'), fact('x', { state: 'left' })];
+  receive(node, message('b', { kind: 'gossip' }, facts));
+  const target = tick(node, 0).find((sent) => sent.kind === 'ping')?.target;
+  for (let nowMs = 0; nowMs <= swimPresets.lan.probeTimeoutMs; nowMs += 100) node.tick(nowMs);
+  const asked = node.take().messages.filter((sent) => sent.message.kind === 'pingRequest');
+  expect([...asked.map(({ to }) => to), `${target}:1`].toSorted()).toEqual(['b:1', 'c:1', 'd:1']);
+});

@@ -8,9 +8,10 @@ if(RUNS_AVX512 OR CMAKE_CROSSCOMPILING)
   add_library(testing INTERFACE)
   target_link_libraries(testing INTERFACE core)
   add_test(NAME syntax_wide COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only -Wno-psabi
-    -I${CMAKE_SOURCE_DIR}/core ${CMAKE_SOURCE_DIR}/core/testing/level_wide.cc)
+    -I${CMAKE_SOURCE_DIR}/core ${CMAKE_SOURCE_DIR}/core/testing/level_wide.cc
+    ${CMAKE_SOURCE_DIR}/core/testing/level_pairs.cc)
 else()
-  add_library(testing STATIC core/testing/level_wide.cc)
+  add_library(testing STATIC core/testing/level_wide.cc core/testing/level_pairs.cc)
   target_link_libraries(testing PUBLIC core)
   target_compile_definitions(testing PUBLIC GANGLION_WIDE_LEVEL)
   # Vectors wider than the target's; many small loops, which -O3 compiles for minutes.
@@ -19,7 +20,7 @@ endif()
 
 foreach(name cpu/matmul cpu/bf16_matmul cpu/casts cpu/convolutions cpu/shard_matmul cpu/elementary cpu/rows cpu/optimizers cpu/attention
     cpu/map cpu/map_rows cpu/softmax cpu/program cpu/program_refusals cpu/program_fuzz
-    cpu/pieces cpu/interrupt cpu/epilogue cpu/trailing_update
+    cpu/program_operands cpu/pieces cpu/interrupt cpu/epilogue cpu/trailing_update
     device/device thread/lanes)
   string(REPLACE "/" "_" target "${name}_test")
   add_executable(${target} core/${name}_test.cc)

@@ -120,7 +120,7 @@ float flushed(float x) { return std::fabs(x) < 0x1p-126f ? std::copysign(0.0f, x
 // Calls each(level, whether it has the order of AMX).
 template <typename Each>
 void forEachKernel(Each each) {
-  forEachLevel([&](const Level& level) { each(level, false); });
+  forEachBf16Level([&](const Level& level) { each(level, false); });
   KernelTable table = kScalarKernels;
   table.bf16Matmul = plain_tiles::amxMatmul;
   each(Level{"plain tiles", &table}, true);

@@ -10,11 +10,7 @@ using Vector = __m512;
 constexpr int kWidth = 16;
 constexpr int kTileRows = 8;
 constexpr int kTileVectors = 3;
-constexpr int kThinRows = 0;
-constexpr int kThinVectors[] = {0};
-constexpr int kSweepRows = 0;
 constexpr int kTransposeBlock = 8;
-constexpr bool kPairs = true;
 
 inline Vector load(const float* from) { return _mm512_loadu_ps(from); }
 inline Vector spread(float x) { return _mm512_set1_ps(x); }
@@ -37,23 +33,7 @@ inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) {
 
 #include "transpose16.inc"
 
-#include "no_hints.inc"
-
-#include "vectors.inc"
-
-#include "poll.inc"
-
-#include "matmul_lookahead.inc"
-
-#include "matmul_tile.inc"
-
-#include "matmul_pack.inc"
-
-#include "matmul_panel.inc"
-
-#include "subnormals.inc"
-
-#include "bf16_matmul.inc"
+#include "pair_kernels.inc"
 
 }  // namespace
 

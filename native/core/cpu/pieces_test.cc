@@ -221,7 +221,7 @@ void cuts(int32_t rows, int32_t columns) {
   const std::vector<float> expected =
       runWhole(everything, {"scalar", &kScalarKernels}, 1);
   CHECK(differing(expected, everything.memory()) > rows * columns);
-  forEachLevel([&](const Level& level) {
+  forEachBf16Level([&](const Level& level) {
     for (const int64_t count : {1, 2, 3, 5, 16, 100}) {
       const std::vector<float> found = runCut(everything, level, count);
       if (!CHECK(differing(found, expected) == 0)) {
@@ -275,7 +275,7 @@ void borrowedLanes() {
 void lateLanes() {
   const Everything everything(301, 40);
   const std::vector<int32_t> words = everything.words();
-  forEachLevel([&](const Level& level) {
+  forEachBf16Level([&](const Level& level) {
     const std::vector<float> expected = runWhole(everything, level, 1);
     std::vector<float> memory = expected;
     Engine engine;

@@ -54,20 +54,15 @@ std::vector<int32_t> oneValue(std::initializer_list<int32_t> sizes, int32_t aren
 }
 
 // Value 1 is a part (2, 2, 2) of 16 numbers, with strides.
-std::vector<int32_t> strided(std::vector<int32_t> list, OpKind reader) {
+std::vector<int32_t> strided(const std::vector<int32_t>& list, OpKind reader) {
   ProgramWords p;
-  const int32_t part = p.value({2, 2, 2}, kPart, 0, kF32, p.value({16}, 0, 0));
+  const int32_t part = p.strided({2, 2, 2}, list, p.value({16}, 0, 0));
   const int32_t b = p.value({2, 2}, 0, 64);
   const int32_t out = p.value({2, 2, 2}, 0, 128);
   if (reader == OpKind::map) p.map(ElementFunction::copy, {part}, out);
   else if (reader == OpKind::matmul) p.op(reader, {part, b, out, -1, -1, 0});
   else p.op(reader, {part, out});
-  std::vector<int32_t> words = p.words();
-  list.resize(kMaxRank);
-  words.insert(words.begin() + kHeaderWords + 4 * kValueWords, list.begin(), list.end());
-  words[4] += kMaxRank;
-  words[5] = words[kHeaderWords + kValueWords + 5] = 1;
-  return words;
+  return p.words();
 }
 
 void strides() {
@@ -447,6 +442,27 @@ void mapRows() {
           "operation 0 (shardColumnSum): value 0: dtype 0 and rank 0, needed are rows of f32");
 }
 
+void limits() {
+  refuses(oneOp(OpKind::matmul, {{2, 2}, {2, 2}}, {0, 0, 1, -1, -1, 32}),
+          "operation 0 (matmul): flags 0x20");
+  refuses(ofDtypes(OpKind::matmul, {{2, 2}, {2, 2}, {2, 2}}, {kBf16, kF32, kF32},
+                   {0, 0, 1, -1, 2, 0}),
+          "operation 0 (matmul): a residual with factors of bf16");
+  refuses(ofDtypes(OpKind::matmul, {{2, 2}, {}}, {kBf16, kF32}, {0, 0, 1, -1, -1, kPacked}),
+          "operation 0 (matmul): out of rank 0");
+  refuses(ofDtypes(OpKind::pack, {{2, 2}, {}}, {kBf16, kBf16}, {0, 1, 2}),
+          "operation 0 (pack): flags 0x2");
+  refuses(ofDtypes(OpKind::gather, {{1, 1}, {1, 1, 1, 1, 1, 1, 1, 1}, {1}}, {kF32, kI32, kF32},
+                   {0, 1, 2}),
+          "operation 0 (gather): indices of rank 8");
+  refuses(oneOp(OpKind::shardColumnSum, {{0}, {0}}, {0, 1, 1, 0}),
+          "operation 0 (shardColumnSum): 1 edges in 6 words, limits are 2 and 65537");
+  refuses(oneConvolution({12, 2}, {2, 4, 3, 2}, {0, 2, 2, 1, 1, 1 << 16, 1 << 16}),
+          "operation 0 (conv2d): more than 1073741823 windows");
+  refuses(strided({8, 4, 2}, OpKind::matmul),
+          "operation 0 (matmul): cannot read value 1 with its strides");
+}
+
 }  // namespace
 
 int main() {
@@ -463,5 +479,6 @@ int main() {
   places();
   maps();
   mapRows();
+  limits();
   return report();
 }

@@ -88,6 +88,17 @@ void forEachLevel(Each each) {
 #endif
 }
 
+// Those, and the stand-in for AVX-512-BF16 beside that for AVX-512.
+template <typename Each>
+void forEachBf16Level(Each each) {
+  forEachLevel(each);
+#ifdef GANGLION_WIDE_LEVEL
+  static cpu::KernelTable pairs = cpu::kWideKernels;
+  pairs.bf16Matmul = cpu::kPairKernels.matmul;
+  each(cpu::Level{"pairs", &pairs});
+#endif
+}
+
 // FNV-1a over the bits: results that must be the same on every machine.
 inline uint64_t hashOf(const std::vector<float>& values) {
   uint64_t hash = 0xcbf29ce484222325u;

@@ -8,32 +8,16 @@
 namespace ganglion::cpu {
 namespace {
 
-typedef float Vector __attribute__((vector_size(64)));
-constexpr int kWidth = 16;
-constexpr int kTileRows = 8;
-constexpr int kTileVectors = 3;
+#include "wide_vectors.inc"
+
 constexpr int kThinRows = 3;
 constexpr int kThinVectors[] = {0, 8, 8, 8};
 constexpr int kSweepRows = 48;
 constexpr int kGroupVectors = 8;
-constexpr int kTransposeBlock = 8;
 
-inline Vector load(const float* from) {
-  Vector x;
-  __builtin_memcpy(&x, from, sizeof x);
-  return x;
-}
-inline void store(float* to, Vector x) { __builtin_memcpy(to, &x, sizeof x); }
-inline Vector spread(float x) {
-  Vector y;
-  for (int i = 0; i < kWidth; i++) y[i] = x;
-  return y;
-}
-inline Vector add(Vector x, Vector y) { return x + y; }
 inline Vector sub(Vector x, Vector y) { return x - y; }
 inline Vector mul(Vector x, Vector y) { return x * y; }
 inline Vector div(Vector x, Vector y) { return x / y; }
-inline Vector pickGreater(Vector x, Vector y, Vector a, Vector b) { return x > y ? a : b; }
 inline Vector atLeast(Vector x, Vector min) { return pickGreater(min, x, min, x); }
 inline Vector atMost(Vector x, Vector max) { return pickGreater(x, max, max, x); }
 inline Vector larger(Vector x, Vector y) { return (x > y) | (x != x) ? x : y; }
@@ -67,12 +51,6 @@ inline Vector powerOfTwo(Vector n) {
   return n;
 }
 
-inline void transposeBlock(const float* from, int64_t stride, float* to, int64_t toStride) {
-  for (int k = 0; k < kTransposeBlock; k++) {
-    for (int i = 0; i < kTransposeBlock; i++) to[k * toStride + i] = from[i * stride + k];
-  }
-}
-
 template <typename Each>
 inline float fold(Vector x, Each each) {
   for (int half = kWidth / 2; half > 0; half /= 2) {
@@ -82,14 +60,6 @@ inline float fold(Vector x, Each each) {
   }
   return x[0];
 }
-
-inline void transposeVectors(const float* from, int64_t stride, float* to, int64_t toStride) {
-  for (int i = 0; i < kWidth; i += kTransposeBlock) {
-    transposeBlock(from + i * stride, stride, to + i, toStride);
-  }
-}
-
-#include "cpu/load_part.inc"
 
 #include "cpu/no_hints.inc"
 

@@ -1,4 +1,4 @@
-// The test level of level_wide.cc.
+// The test levels of level_wide.cc and level_pairs.cc.
 #pragma once
 
 #include "cpu/kernels.h"
@@ -6,5 +6,6 @@
 namespace ganglion::cpu {
 
 extern const KernelTable kWideKernels;
+extern const Bf16KernelTable kPairKernels;
 
 }  // namespace ganglion::cpu

@@ -12,14 +12,24 @@ namespace ganglion::testing {
 class ProgramWords {
  public:
   // A value of `sizes` at byte `offset` of arena `arena`; returns its id.
-  int32_t value(std::initializer_list<int32_t> sizes, int32_t arena, uint32_t offset,
+  int32_t value(const std::vector<int32_t>& sizes, int32_t arena, uint32_t offset,
                 int32_t dtype = cpu::kF32, int32_t of = -1) {
     std::vector<int32_t> record{arena, static_cast<int32_t>(offset), dtype, of,
                                 static_cast<int32_t>(sizes.size()), 0, 0, 0};
-    record.insert(record.end(), sizes);
+    record.insert(record.end(), sizes.begin(), sizes.end());
     record.resize(cpu::kValueWords, 1);
     values_.insert(values_.end(), record.begin(), record.end());
     return static_cast<int32_t>(values_.size()) / cpu::kValueWords - 1;
+  }
+
+  // A part with strides, from the first element of value `of`; returns its id.
+  int32_t strided(const std::vector<int32_t>& sizes, std::vector<int32_t> strides, int32_t of,
+                  int32_t dtype = cpu::kF32) {
+    const int32_t id = value(sizes, cpu::kPart, 0, dtype, of);
+    strides.resize(cpu::kMaxRank);
+    lists_.insert(lists_.end(), strides.begin(), strides.end());
+    values_[id * cpu::kValueWords + 5] = listCount();
+    return id;
   }
 
   void op(cpu::OpKind kind, const std::vector<int32_t>& fields) {
@@ -43,22 +53,27 @@ class ProgramWords {
   }
 
   std::vector<int32_t> words() const {
-    const auto total = static_cast<int32_t>(cpu::kHeaderWords + values_.size() + ops_.size());
+    const auto total =
+        static_cast<int32_t>(cpu::kHeaderWords + values_.size() + lists_.size() + ops_.size());
     std::vector<int32_t> all{cpu::kMagic,
                              cpu::kVersion,
                              static_cast<int32_t>(values_.size()) / cpu::kValueWords,
                              opCount_,
                              total,
-                             0,
+                             listCount(),
                              0,
                              0};
     all.insert(all.end(), values_.begin(), values_.end());
+    all.insert(all.end(), lists_.begin(), lists_.end());
     all.insert(all.end(), ops_.begin(), ops_.end());
     return all;
   }
 
  private:
+  int32_t listCount() const { return static_cast<int32_t>(lists_.size()) / cpu::kMaxRank; }
+
   std::vector<int32_t> values_;
+  std::vector<int32_t> lists_;
   std::vector<int32_t> ops_;
   int32_t opCount_ = 0;
 };

@@ -29,6 +29,18 @@ function gradientOf(
   return [...(runOracle(tape.program(), new Map([[a.id, numbers]])).get(id) ?? [])];
 }
 
+/** By a parameter w of 5, summed over the samples x of 1 and 2. An input that is added is 3. */
+function overTwoShards(record: (tape: Tape, x: Tensor, w: Tensor) => Tensor | Tensor[]): number[] {
+  const tape = createTape();
+  const [x, w] = [tape.input([2, 1]), tape.parameter([1, 1])];
+  const request = { losses: record(tape, x, w), of: [w], edges: [0, 1, 2], sum: true };
+  const { id, shape } = tape.output(tape.gradients(request)[0] as Tensor);
+  expect(shape).toEqual(w.shape);
+  const given = new Map([[x.id, [1, 2]], [w.id, [5]]]);
+  if (tape.program().values[w.id + 1]?.role === 'input') given.set(w.id + 1, [3]);
+  return [...(runOracle(tape.program(), given).get(id) ?? [])];
+}
+
 /** By three checkpoints in a loop, which read its variable or a copy of that. */
 const fourthPower = (isCopied: boolean) => (tape: Tape, a: Tensor): Tensor => {
   const loop = { h: a };
@@ -63,6 +75,21 @@ describe('a checkpoint', () => {
     expect(() => gradientOf([1, 2], (tape, a) =>
       tape.checkpoint(() => tape.relu(tape.part(a, calls++, [1, 1])))))
       .toThrow(`has values other than those ${changed}`);
+  });
+
+  test('that returns another of its values is refused', () => {
+    let calls = 0;
+    expect(() => gradientOf([1, 2], (tape, a) =>
+      tape.checkpoint(() => [tape.relu(a), tape.add(a, a)][calls++] as Tensor)))
+      .toThrow(`has values other than those ${changed}`);
+  });
+
+  test('that reads a value of its first time is refused', () => {
+    let kept: Tensor | undefined;
+    expect(() => gradientOf([1, 2], (tape, a) => tape.checkpoint(() => {
+      const twice = tape.add(a, a);
+      return tape.relu(kept ??= twice);
+    }))).toThrow(`has a map other than that ${changed}`);
   });
 
   test('has its gradient also if that is asked for within noGrad', () => {
@@ -113,13 +140,38 @@ describe('an operation of users', () => {
       backward: (tape, { upstream, edges }, a) =>
         [undefined, tape.shardMatmul(a, upstream, edges(2))],
     });
-    const tape = createTape();
-    const [x, w] = [tape.input([2, 1]), tape.parameter([1, 1])];
-    const losses = tape.checkpoint(() => product(tape, x, w));
-    const [gradient] = tape.gradients({ losses, of: [w], edges: [0, 1, 2], sum: true });
-    const { id, shape } = tape.output(gradient as Tensor);
-    const numbers = runOracle(tape.program(), new Map([[x.id, [1, 2]], [w.id, [5]]]));
-    expect([shape, [...(numbers.get(id) ?? [])]]).toEqual([[1, 1], [3]]);
+    expect(overTwoShards((tape, x, w) => tape.checkpoint(() => product(tape, x, w)))).toEqual([3]);
+  });
+
+  test('that ends in a cross-entropy has its own, also as the losses', () => {
+    const own = defineOperation({
+      name: 'own',
+      forward: (tape, a) => tape.softmaxCrossEntropy(a, tape.argmax(a), { scale: 1 }).losses,
+      backward: (tape, _, a) => [tape.add(a, a)],
+    });
+    expect(gradientOf([1, 2], own)).toEqual([2, 4]);
+  });
+
+  test('gives nothing to an input that is detached, or for which it has no gradient', () => {
+    const toTwo = defineOperation({
+      name: 'toTwo',
+      forward: (tape, a, b, c) => tape.add(tape.add(a, b), c),
+      backward: (_, { upstream }) => [upstream, upstream, undefined],
+    });
+    expect(gradientOf([1, 2], (tape, a) => toTwo(tape, a, tape.detach(a), a))).toEqual([1, 1]);
+    expect(overTwoShards((tape, x, w) => {
+      const ofBatch = tape.matmul(x, w);
+      return toTwo(tape, ofBatch, tape.detach(ofBatch), ofBatch);
+    })).toEqual([3]);
+  });
+
+  test('whose gradient has another shape is refused', () => {
+    const odd = defineOperation({
+      name: 'odd',
+      forward: (tape, a) => tape.relu(a),
+      backward: (tape, { upstream }) => [tape.part(upstream, 0, [2, 1])],
+    });
+    expect(() => gradientOf([1, 2], odd)).toThrow('odd: the gradient by input 0 is (2, 1)');
   });
 
   test('has one by a part that it detaches', () => {
@@ -244,4 +296,30 @@ test('a computed weight and its parameter both have their sum over several shard
   const found = tape.gradients({ ...request, of: [w, weight] }).map((each) => tape.output(each));
   const numbers = runOracle(tape.program(), new Map([[x.id, [1, 2]], [w.id, [5]]]));
   expect(found.map(({ id }) => numbers.get(id)?.[0])).toEqual([30, 3]);
+});
+
+describe('over several shards', () => {
+  test('a detached loss adds nothing', () => {
+    expect(overTwoShards((tape, x, w) => {
+      const losses = tape.matmul(x, w);
+      return [losses, tape.detach(losses)];
+    })).toEqual([3]);
+  });
+
+  test('GRADIENTS-3: an input of rank 0 is no batch', () => {
+    expect(overTwoShards((tape, x, w) =>
+      tape.matmul(x, one(tape, MULTIPLY, [w, tape.input([])])))).toEqual([9]);
+  });
+
+  test('GRADIENTS-5: samples that are added into one table are refused', () => {
+    expect(() => overTwoShards((tape, x, w) =>
+      tape.shardScatter(tape.matmul(x, w), tape.argmax(x), { count: 2, edges: [0, 2] })))
+      .toThrow('sums of samples over several shards');
+  });
+});
+
+test('the gradient that a cross-entropy gives is not taken for its losses', () => {
+  expect(() => gradientOf([1, 2], (tape, a) =>
+    tape.softmaxCrossEntropy(a, tape.argmax(a), { scale: 1 }).gradient))
+    .toThrow('a result beside its first');
 });

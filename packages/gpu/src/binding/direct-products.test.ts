@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { DirectProducts, PRODUCTS_KEPT } from './direct-products.js';
 
-it('a product that cannot be made takes none of the others away', () => {
+it('the oldest product is released for a new one, if that can be made', () => {
   const released: number[] = [];
   const products = new DirectProducts(({ values }) => {
     const rows = values[0]?.shape[0] ?? 0;
@@ -15,6 +15,8 @@ it('a product that cannot be made takes none of the others away', () => {
   expect(() => runnerOf(PRODUCTS_KEPT + 1)).toThrow('no memory');
   expect(runnerOf(1)).toBe(first);
   expect(released).toEqual([]);
+  runnerOf(0);
+  expect(released).toEqual([1]);
 });
 
 it('direct products keep a bounded number of sizes', () => {

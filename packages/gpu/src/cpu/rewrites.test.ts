@@ -2,6 +2,7 @@ import { createAllocator, createHostArena } from '@ganglion/memory';
 import { describe, expect, test } from 'vitest';
 import type { Backend } from '../contract.js';
 import { createEager } from '../eager.js';
+import { element, expression } from '../expression.js';
 import { nativeKernels } from '../fixtures/native-kernels.js';
 import { DTYPES, elementCount } from '../shape.js';
 import { createTape } from '../tape.js';
@@ -65,6 +66,14 @@ describe.each([
     ['both factors', 'matmul', (t) => t.matmul(turned(t, 4, 3), turned(t, 3, 5))],
     ['a factor that is transposed again', 'matmul', (t) =>
       t.matmul(t.input([4, 3]), turned(t, 5, 3), { transposeB: true })],
+    ['columns of bf16 are copied', 'view matmul', (t) => t.matmul(
+      slice(t, t.input([4, 5], 'bf16'), { axis: 1, from: 1, to: 4 }), t.input([3, 2], 'bf16'))],
+    ['a transposed factor of bf16', 'matmul', (t) =>
+      t.matmul(transpose(t, t.input([3, 4], 'bf16'), [1, 0]), t.input([3, 2], 'bf16'))],
+    ['rows of that are copied', 'view matmul', (t) => t.matmul(
+      rows(t, transpose(t, t.input([3, 4], 'bf16'), [1, 0]), 1, 3), t.input([3, 2], 'bf16'))],
+    ['a transposed batch of one', 'batchMatmul', (t) =>
+      t.batchMatmul(transpose(t, t.input([2, 1, 3]), [1, 2, 0]), t.input([1, 2, 5]))],
     ['factors of a batch', 'batchMatmul', (t) =>
       t.batchMatmul(t.input([2, 4, 3]), transpose(t, t.input([2, 5, 3]), [2, 1]))],
     ['other axes', 'batchMatmul', (t) =>
@@ -94,6 +103,10 @@ test.each<Case>([
   ['that is computed later', 'map matmul', (t) => t.add(product(t), t.relu(t.input([7, 5])))],
   ['that is a product', 'matmul matmul', (t) => t.add(product(t), product(t))],
   ['that is broadcast', 'matmul map', (t) => t.add(product(t), t.input([5]))],
+  ['that is the product itself', 'matmul map', (t) => {
+    const y = product(t);
+    return t.add(y, y);
+  }],
   ['of an output', 'matmul map', (t) => t.add(t.output(product(t)), t.input([7, 5]))],
   ['of a product that is read twice', 'matmul map map', (t) => {
     const y = product(t);
@@ -124,6 +137,23 @@ function unfused(build: Build): string {
   build(tape);
   return tape.program().ops.map(({ kind }) => kind).join(' ');
 }
+
+test('a residual with strides stays a map, on either side', () => {
+  for (const side of [0, 1]) {
+    expect(kindsRun(native ?? {}, (t) => {
+      const [x, y] = [slice(t, t.input([7, 6]), { axis: 1, from: 1, to: 6 }), product(t)];
+      return side === 0 ? t.add(x, y) : t.add(y, x);
+    })).toBe('matmul map');
+  }
+});
+
+test('FUSE-1: a map of two results stays, though one has a single reader', () => {
+  const both = expression((x) => [element.relu(x), element.add(x, x)]);
+  expect(kindsRun({}, (t) => {
+    const [first, second] = t.map(both, [t.input([3, 3])]) as [Tensor, Tensor];
+    return t.matmul(t.relu(first), second);
+  })).toBe('map map matmul');
+});
 
 test('EAGER-3: a reshape takes no memory, and outlives its source', () => {
   const eager = createEager(open({}));

@@ -288,6 +288,9 @@ const directProduct: Case = {
     assert.deepEqual(product(2, 2, 3, false, true), [1, 6, 4, 15]);
     assert.deepEqual(product(2, 2, 3, true, true), [1, 9, 2, 12]);
     throwsCode('GPU_SHAPE_MISMATCH', /36/, () => product(3, 2, 3, false, false));
+    // Too much for b alone, and for out alone.
+    throwsCode('GPU_SHAPE_MISMATCH', /36/, () => product(1, 3, 3, false, false));
+    throwsCode('GPU_SHAPE_MISMATCH', /36/, () => product(3, 3, 2, false, false));
     throwsCode('GPU_SHAPE_MISMATCH', /-1/, () => product(-1, 2, 3, false, false));
   },
 };

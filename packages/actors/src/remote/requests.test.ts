@@ -3,7 +3,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { Till } from '../fixtures/keyed.js';
 import { FAR, far, near, Total } from '../fixtures/near-node.js';
 import { reasonNumber } from '../phases.js';
-import { FrameKind } from './frame.js';
+import { encodeFrame, FrameKind } from './frame.js';
+import type { Frame } from './frame.js';
 import { Requests } from './requests.js';
 import { shardOf } from './shard-map.js';
 
@@ -19,6 +20,23 @@ test('REQUEST-1: that for the actor of a key ends with the node that was asked',
   const [[{ peer }]] = ask.mock.calls;
   const [requests] = ask.mock.contexts as Requests[];
   expect(requests.take(peer, link.last(FrameKind.open).number) !== undefined).toBe(false);
+});
+
+test('only the node that was asked can answer a request, or an ask', async () => {
+  const { link, system } = near();
+  link.handler?.changed({ id: 'third', number: FAR + 1, state: 'alive' });
+  const asked = system.spawnOn('far', Total).ask.get();
+  const answer = async (to: number, kind: number, fields: (low: number) => Partial<Frame>) => {
+    await system.settle();
+    const { number } = link.last(to);
+    link.handler?.receive('third', encodeFrame(kind, { ...fields(6), number }));
+    link.receive(kind, { ...fields(7), number });
+    await system.settle();
+  };
+  await answer(FrameKind.spawn, FrameKind.found, far);
+  expect(link.last(FrameKind.ask)).toMatchObject(far(7));
+  await answer(FrameKind.ask, FrameKind.reply, (sum) => ({ payload: Uint8Array.of(sum, 0, 0, 0) }));
+  expect(await asked).toBe(7);
 });
 
 /** How many entries of maps and arrays `run` walks over or copies. */

@@ -1,9 +1,10 @@
 /** Shards that move while some of their actors are busy. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorSystem } from '../contract/system.js';
 import { ref, reply, u32, value } from '../kinds.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
+import { SteppedLeases } from '../testing/stepped-leases.js';
 import { homeOf, shardOf } from './shard-map.js';
 
 let scene: Scene;
@@ -175,4 +176,37 @@ test.each([LEASE, `${LEASE}/stragglers`])('a move ends, whenever %s is lost', as
     expect(await scene.soon(visit.then(String, String)), `${ms} ms`).toMatch(/^\d+$|killed/);
     expect([await scene.nodeOf(IDLE), await scene.nodeOf(BUSY)], `${ms} ms`).toEqual([3, 3]);
   }
+});
+
+/** Ends `lost` between the nth grant of `granted` and its holder's hearing of that. */
+function loseAtGrant(lost: string, granted: string, nth: number): void {
+  const { take } = SteppedLeases.prototype;
+  let grants = 0;
+  const spy = vi.spyOn(SteppedLeases.prototype, 'take');
+  spy.mockImplementation(async function (this: SteppedLeases, name, claimant) {
+    const lease = await take.call(this, name, claimant);
+    if (name === granted && ++grants === nth) this.expire(lost);
+    return lease;
+  });
+  onTestFinished(() => {
+    spy.mockRestore();
+    expect(grants).toBeGreaterThanOrEqual(nth);
+  });
+}
+
+test.each<readonly [string, number]>([
+  [LEASE, 1], [LEASE, 2], ...[1, 2, 3].map((nth) => [`${LEASE}/stragglers`, nth] as const),
+])('%s is taken again if its grant %i is over when it arrives', async (lease, nth) => {
+  loseAtGrant(lease, lease, nth);
+  const { visit } = await withStraggler();
+  scene.openGate();
+  expect(await scene.soon(visit)).toBeGreaterThan(0);
+  expect([await scene.nodeOf(IDLE), await scene.nodeOf(BUSY)]).toEqual([3, 3]);
+});
+
+test('SHARD-8: a second lease keeps no actor alive whose first has ended before', async () => {
+  loseAtGrant(LEASE, `${LEASE}/stragglers`, 2);
+  const { visit } = await withStraggler();
+  expect(await scene.soon(visit.catch(String))).toContain('killed');
+  expect(await scene.nodeOf(BUSY)).toBe(3);
 });

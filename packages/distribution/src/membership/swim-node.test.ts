@@ -357,3 +357,15 @@ it('a probe that has no answer goes by way of members that are alive, not its ta
   const asked = node.take().messages.filter((sent) => sent.message.kind === 'pingRequest');
   expect([...asked.map(({ to }) => to), `${target}:1`].toSorted()).toEqual(['b:1', 'c:1', 'd:1']);
 });
+
+it('Lifeguard: a suspicion is news again with each new accuser', () => {
+  const node = nodeOf({ suspicionFactor: 4 });
+  const ping = message('c', { kind: 'ping', target: 'a', sequence: 1 });
+  receive(node, message('c', { kind: 'gossip' }, [fact('d'), fact('e')]));
+  const passedOn = ['d', 'd', 'e'].map((by) => {
+    for (let sent = 0; sent < 10; sent += 1) receive(node, ping);
+    receive(node, message('c', { kind: 'gossip' }, [fact('b', { state: 'suspect', by })]));
+    return receive(node, ping).messages[0].message.updates.map((update) => update.by);
+  });
+  expect(passedOn).toEqual([['d'], [], ['e']]);
+});

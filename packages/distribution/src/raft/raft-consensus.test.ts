@@ -590,6 +590,17 @@ it.each([
   await pass(added);
 });
 
+it('a new disk passes no call on before it has applied the log up to its joining', async () => {
+  const { member, members, pass, time } = await founded(THREE);
+  const d = await members.start('d', { founders: [], joinedEntry: 50 });
+  const early = d.propose(bytes('early'));
+  await pass(member('a').changeMembers({ add: 'd' }));
+  await time.run(1_000);
+  const indices: number[] = [];
+  for (let n = 0; n < 50; n += 1) indices.push(await pass(member('a').propose(bytes('later'))));
+  expect(await pass(early)).toBeGreaterThan(Math.min(...indices));
+});
+
 /** A group whose leader proposes 200 commands, under way. No tick comes for a second. */
 async function busy() {
   const scene = await founded(THREE, { tickMs: 1_000, leaseMs: 40_000 });

@@ -62,7 +62,6 @@ Load loadConv2d(const Engine& engine, const Op& op) {
 void runConv2d(Engine& engine, const Op& op, const Piece& piece) {
   const DecodedProgram& program = engine.program;
   const Value& out = operand(program, op, 3);
-  if (out.elements == 0) return;
   const ImageWindows windows(op.windows, operand(program, op, 0));
   const Range units = piece.of(unitsOf(windows.count, kWindowRows));
   const Range own{units.from * kWindowRows, std::min(windows.count, units.to * kWindowRows)};
@@ -103,7 +102,6 @@ Load loadConv2dGradient(const Engine& engine, const Op& op) {
 void runConv2dGradient(Engine& engine, const Op& op, const Piece& piece) {
   const DecodedProgram& program = engine.program;
   const Value& out = operand(program, op, 2);
-  if (out.elements == 0) return;
   const ImageWindows windows(op.windows, out);
   const int64_t perImage = windows.rows * windows.columns;
   const Range images = piece.of(out.sizes[0]);
@@ -209,7 +207,6 @@ Load loadShardConv2d(const Engine& engine, const Op& op) {
 
 void runShardConv2d(Engine& engine, const Op& op, const Piece& piece) {
   const Value& out = operand(engine.program, op, 2);
-  if (out.elements == 0) return;
   const int64_t m = out.sizes[out.rank - 2], n = out.columns();
   const bool sums = op.flags != 0;
   FilterGradient gradient(engine, op, piece);

@@ -6,6 +6,7 @@
 
 namespace ganglion::cpu {
 
+// Both may rely on an element in some out: `run` of execute.h passes over other operations.
 struct Operation {
   Load (*load)(const Engine& engine, const Op& op);
   void (*run)(Engine& engine, const Op& op, const Piece& piece);

@@ -114,7 +114,6 @@ void runGather(Engine& engine, const Op& op, const Piece& piece) {
   const Value& table = operand(program, op, 0);
   const Value& indices = operand(program, op, 1);
   const Range part = piece.of(static_cast<int64_t>(indices.elements));
-  if (table.elements == 0) return;
   const size_t bytes = static_cast<size_t>(table.columns()) * table.width();
   char* out = operand(program, op, 2).data + static_cast<size_t>(part.from) * bytes;
   for (int64_t row = part.from; row < part.to; row++, out += bytes) {

@@ -137,7 +137,6 @@ void runView(Engine& engine, const Op& op, const Piece& piece) {
   const ViewLoop loop(engine.program.views[op.viewAt]);
   const Value& a = operand(engine.program, op, 0);
   const Value& out = operand(engine.program, op, 1);
-  if (out.elements == 0) return;
   const Range part = piece.of(a.sizes[0] * loop.rows);
   const Poll poll = pollOf(engine, piece.lane);
   if (out.width() == 4) copyView<uint32_t>(loop, a, out, part, poll);
@@ -215,7 +214,6 @@ void runConcat(Engine& engine, const Op& op, const Piece& piece) {
   const Value& a = operand(engine.program, op, 0);
   const Value& b = operand(engine.program, op, 1);
   const auto rows = static_cast<uint64_t>(concatRows(a, op.flags));
-  if (rows == 0) return;
   const size_t bytes = a.bytes / rows, more = b.bytes / rows;
   const Range part = piece.of(static_cast<int64_t>(rows));
   const auto join = [&](auto copy) {

@@ -4,18 +4,16 @@ if(avx512 IN_LIST levels AND NOT CMAKE_CROSSCOMPILING)
   include(CheckCXXSourceRuns)
   check_cxx_source_runs("int main() { return !__builtin_cpu_supports(\"avx512f\"); }" RUNS_AVX512)
 endif()
+add_library(testing STATIC core/testing/level_pairs.cc)
+target_link_libraries(testing PUBLIC core)
+# Vectors wider than the target's; many small loops, which -O3 compiles for minutes.
+target_compile_options(testing PRIVATE -O1 -Wno-psabi)
 if(RUNS_AVX512 OR CMAKE_CROSSCOMPILING)
-  add_library(testing INTERFACE)
-  target_link_libraries(testing INTERFACE core)
   add_test(NAME syntax_wide COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only -Wno-psabi
-    -I${CMAKE_SOURCE_DIR}/core ${CMAKE_SOURCE_DIR}/core/testing/level_wide.cc
-    ${CMAKE_SOURCE_DIR}/core/testing/level_pairs.cc)
+    -I${CMAKE_SOURCE_DIR}/core ${CMAKE_SOURCE_DIR}/core/testing/level_wide.cc)
 else()
-  add_library(testing STATIC core/testing/level_wide.cc core/testing/level_pairs.cc)
-  target_link_libraries(testing PUBLIC core)
+  target_sources(testing PRIVATE core/testing/level_wide.cc)
   target_compile_definitions(testing PUBLIC GANGLION_WIDE_LEVEL)
-  # Vectors wider than the target's; many small loops, which -O3 compiles for minutes.
-  target_compile_options(testing PRIVATE -O1 -Wno-psabi)
 endif()
 
 foreach(name cpu/matmul cpu/bf16_matmul cpu/casts cpu/convolutions cpu/shard_matmul cpu/elementary cpu/rows cpu/optimizers cpu/attention

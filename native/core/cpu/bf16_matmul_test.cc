@@ -121,12 +121,7 @@ float flushed(float x) { return std::fabs(x) < 0x1p-126f ? std::copysign(0.0f, x
 template <typename Each>
 void forEachKernel(Each each) {
   forEachBf16Level([&](const Level& level) { each(level, false); });
-  KernelTable table = kScalarKernels;
-  table.bf16Matmul = plain_tiles::amxMatmul;
-  each(Level{"plain tiles", &table}, true);
-  if (amxKernels() == nullptr) return;
-  table.bf16Matmul = amxKernels()->matmul;
-  each(Level{"amx", &table}, true);
+  plain_tiles::forEachAmxLevel([&](const Level& level) { each(level, true); });
 }
 
 std::vector<float> chains(const Product& p, const Data& data, bool isAmx) {

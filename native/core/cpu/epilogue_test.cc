@@ -36,6 +36,31 @@ void compare(int32_t m, int32_t k, int32_t n, Map map, bool fuses) {
   if (!isSame) printf("  %d x %d x %d, map %d\n", m, k, n, static_cast<int>(map));
 }
 
+// Maps that need more of the product than their own element, or that it would compute otherwise.
+void unfitMaps() {
+  enum Unfit { ofRows, larger, reordered, ofBf16 };
+  constexpr int32_t m = 200, k = 60, n = 50;
+  constexpr uint32_t kBytes = 4 * m * k;
+  constexpr auto kSum = static_cast<int32_t>(ElementFunction::rowSum);
+  constexpr auto kAdd = static_cast<int32_t>(ElementFunction::add);
+  for (const Unfit unfit : {ofRows, larger, reordered, ofBf16}) {
+    ProgramWords p;
+    const int32_t dtype = unfit == ofBf16 ? kBf16 : kF32;
+    const int32_t product = p.value({2, m / 2, n}, 0, kBytes);
+    p.op(OpKind::matmul,
+         {p.value({2, m / 2, k}, 0, 0, dtype), p.value({k, n}, 0, 0, dtype), product, -1, -1, 0});
+    const int32_t read =
+        unfit == reordered ? p.strided({2, m / 2, n}, {n, 2 * n, 1}, product) : product;
+    const int32_t out = p.value({unfit == larger ? 2 : 1, 2, m / 2, n}, 0, 2 * kBytes);
+    if (unfit == ofRows) {
+      p.op(OpKind::map,
+           {1, 1, 0, 1, 2, 2, 0, read, out, kSum, 2, 0, 0, 0, 0, 1, 0, kAdd, 1, 0, 2, 0, 0, 2, 0});
+    } else p.map(ElementFunction::relu, {read}, out);
+    const auto look = [](const DecodedProgram& decoded) { CHECK(!hasEpilogue(decoded, 0, 1)); };
+    if (!runsAsApart(p, randomFloats(1, 4 * m * k), look)) printf("  unfit map %d\n", unfit);
+  }
+}
+
 // Random steps over the product, a row and a constant, into two outs and two registers. As an
 // epilogue they pass numbers on in the processor's registers, and apart through their places.
 void compareChain(uint32_t seed) {
@@ -88,6 +113,7 @@ int main() {
   // Tiles ask for the map's arrays.
   compare(1030, 33, 97, Map::byMatrix, true);
   compare(0, 3, 5, Map::byMatrix, false);
+  unfitMaps();
   for (uint32_t seed = 1; seed <= 60; seed++) compareChain(seed);
   return report();
 }

@@ -1,10 +1,13 @@
 // PROGRAM-2 with an arena for each operand, so that a step beyond one does not end in the next.
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <string>
 
 #include "form.h"
+#include "operations.h"
 #include "testing/guarded_bytes.h"
+#include "testing/plain_tiles.h"
 #include "testing/samples.h"
 
 using namespace ganglion::cpu;
@@ -45,11 +48,14 @@ std::vector<int32_t> wordsOf(const Sample& sample) {
   return p.words();
 }
 
-// Numbers near 1, of which no operation makes a NaN; indices are 0.
+// Numbers from 1/8 to 2, of which no operation makes a NaN; indices are 0.
 void fillInput(std::span<char> bytes, int32_t dtype, Random* random) {
   if (dtype == kI32 || dtype == kBool) std::ranges::fill(bytes, 0);
   else for (size_t i = 0; i < bytes.size(); i++) bytes[i] = i % 2 == 1 ? 0x3e : random->next();
 }
+
+// One for all, so that each operation finds the scratch of another.
+Engine engine;
 
 struct Result {
   Outcome outcome;
@@ -61,7 +67,6 @@ struct Result {
 
 // What the outs hold before differs with the guard.
 Result resultOf(const Sample& sample, const Level& level, Guard guard) {
-  static Engine engine;
   engine.level = &level;
   Random random(1);
   static std::array<GuardedBytes, 8> memory;
@@ -113,13 +118,27 @@ void everyKindHasASample() {
     CHECK(std::ranges::count(all, static_cast<OpKind>(kind), &Sample::kind) > 0);
 }
 
-void writesAllOfItsOuts(const Sample& sample) {
-  const Result first = resultOf(sample, best(), Guard::before);
-  if (!CHECK(first.outcome == Outcome::done && first.keptInputs)) print(sample, best());
-  forEachBf16Level([&](const Level& level) {
-    for (const Guard guard : {Guard::before, Guard::after})
-      if (!CHECK(resultOf(sample, level, guard) == first)) print(sample, level);
-  });
+// The same beside either guard, so all of the outs is written.
+Result guardedResultOf(const Sample& sample, const Level& level) {
+  const Result result = resultOf(sample, level, Guard::before);
+  const bool isGood = CHECK(result.outcome == Outcome::done && result.keptInputs) &&
+                      CHECK(resultOf(sample, level, Guard::after) == result);
+  if (!isGood) print(sample, level);
+  return result;
+}
+
+void levelsAgree(const Sample& sample) {
+  std::optional<Result> first;
+  const auto agrees = [&](const Level& level) {
+    const Result result = guardedResultOf(sample, level);
+    if (!first) first = result;
+    else if (!CHECK(result == first)) print(sample, level);
+  };
+  if (sample.kind != OpKind::matmul || sample.inputs[0].dtype != kBf16) return forEachLevel(agrees);
+  forEachBf16Level(agrees);
+  // AMX adds in an order of its own.
+  first.reset();
+  plain_tiles::forEachAmxLevel(agrees);
 }
 
 // Whether this size may be larger while the other operands stay as they are.
@@ -157,6 +176,20 @@ void refusesAnOperandThatDoesNotFit(const Sample& valid, size_t id) {
   }
 }
 
+// Another thread may write to an arena after the indices in it were checked.
+void bearsAnyIndex(const Sample& sample) {
+  if (sample.inputs.size() != 2 || sample.inputs[1].dtype != kI32) return;
+  for (const Guard guard : {Guard::before, Guard::after}) {
+    CHECK(resultOf(sample, best(), guard).outcome == Outcome::done);
+    const Op& op = engine.program.ops[0];
+    const Value& indices = operand(engine.program, op, 1);
+    for (int32_t index = -100; index <= 100; index++) {
+      std::fill_n(indices.i32(), indices.elements, index);
+      operationOf(op.kind).run(engine, op, {0, 1, 0});
+    }
+  }
+}
+
 void change(Sample* sample, Random* random) {
   constexpr int32_t kExtremes[] = {INT32_MIN, -1, 0, 1, 1 << 16, kMaxElements, INT32_MAX};
   const auto pick = [&](auto& all) -> auto& { return all[random->below(std::size(all))]; };
@@ -189,14 +222,19 @@ int runChanged(const Sample& valid, Random* random) {
 // The argument is a number of rounds, for a longer search.
 int main(int argc, char** argv) {
   everyKindHasASample();
-  for (const Sample& sample : samples(7, 5, 3))
+  for (const Sample& sample : samples(7, 5, 3)) {
     for (size_t id = 0; id < operandCount(sample); id++) refusesAnOperandThatDoesNotFit(sample, id);
+    bearsAnyIndex(sample);
+  }
+  // Beyond a block of columns, of depth and of rows.
+  for (const auto& [m, k, n] : {std::array{3, 7, 1175}, {9, 1030, 19}, {131, 5, 131}})
+    for (const Sample& sample : productSamples(m, k, n)) levelsAgree(sample);
   const int rounds = argc > 1 ? atoi(argv[1]) : 100;
   Random random(1);
   int ran = 0;
   for (int round = 0; round < rounds; round++) {
     for (const Sample& sample : randomSamples(&random)) {
-      writesAllOfItsOuts(sample);
+      levelsAgree(sample);
       ran += runChanged(sample, &random);
     }
   }

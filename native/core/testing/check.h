@@ -88,15 +88,17 @@ void forEachLevel(Each each) {
 #endif
 }
 
-// Those, and the stand-in for AVX-512-BF16 beside that for AVX-512.
+// Those, and the stand-in for AVX-512-BF16, with the packing buffers of the level of its sizes.
 template <typename Each>
 void forEachBf16Level(Each each) {
-  forEachLevel(each);
-#ifdef GANGLION_WIDE_LEVEL
-  static cpu::KernelTable pairs = cpu::kWideKernels;
-  pairs.bf16Matmul = cpu::kPairKernels.matmul;
-  each(cpu::Level{"pairs", &pairs});
-#endif
+  forEachLevel([&](const cpu::Level& level) {
+    each(level);
+    if (strcmp(level.name, "wide") != 0 && strcmp(level.name, "avx512") != 0) return;
+    if (cpu::findLevel("avx512-bf16") != nullptr) return;
+    cpu::KernelTable pairs = *level.kernels;
+    pairs.bf16Matmul = cpu::kPairKernels.matmul;
+    each(cpu::Level{"pairs", &pairs});
+  });
 }
 
 // FNV-1a over the bits: results that must be the same on every machine.

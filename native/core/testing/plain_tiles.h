@@ -5,7 +5,7 @@
 #include <cmath>
 #include <cstring>
 
-#include "cpu/kernels.h"
+#include "cpu/dispatch.h"
 
 namespace ganglion::cpu::plain_tiles {
 namespace {
@@ -77,6 +77,17 @@ constexpr int kWidth = 1;
 #include "cpu/subnormals.inc"
 
 #include "cpu/amx_matmul.inc"
+
+// Levels whose products of bf16 run on these tiles and, where there are any, on real ones.
+template <typename Each>
+void forEachAmxLevel(Each each) {
+  KernelTable table = kScalarKernels;
+  table.bf16Matmul = amxMatmul;
+  each(Level{"plain tiles", &table});
+  if (amxKernels() == nullptr) return;
+  table.bf16Matmul = amxKernels()->matmul;
+  each(Level{"amx", &table});
+}
 
 }  // namespace
 }  // namespace ganglion::cpu::plain_tiles

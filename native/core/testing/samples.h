@@ -1,4 +1,4 @@
-// A valid operation of each kind and form, of any sizes.
+// Valid operations of each kind, of any sizes.
 #pragma once
 
 #include "program_fixture.h"
@@ -33,6 +33,7 @@ inline std::vector<Sample> productSamples(int32_t m, int32_t k, int32_t n) {
       {matmul, {mk, nk, bias}, {mn}, {0, 1, 3, 2, -1, kTransposeB}},
       {matmul, {spacedMk, spacedKn}, {mn}, {0, 1, 2, -1, -1, 0}},
       {matmul, {shortMk, shortKn}, {mn}, {0, 1, 2, -1, -1, 0}},
+      {matmul, {{{k, m}, kBf16}, shortKn}, {mn}, {0, 1, 2, -1, -1, kTransposeA}},
       {matmul, {shortMk, shortNk}, {mn}, {0, 1, 2, -1, -1, kTransposeB}},
       {matmul, {shortMk, packed, bias}, {mn}, {0, 1, 3, 2, -1, kPacked}},
       {pack, {shortKn}, {packed}, {0, 1, 0}},
@@ -80,7 +81,6 @@ inline std::vector<Sample> elementSamples(int32_t m, int32_t k, int32_t n) {
       {view, {{{2, m, n}, kU8}}, {{{2, n, m}, kU8}}, turn},
       {viewGradient, {turned}, {straight}, turn},
       {concat, {mn, {{m, k}}}, {{{m, n + k}}}, {0, 1, 2, 1}},
-      {cast, {{{m, n}, k % (kBool + 1)}}, {{{m, n}, m % (kBool + 1)}}, {0, 1}},
       {uniform, {{{m, 2}, kI32}}, {mn}, {0, 1, 7, 9, 11}},
       {sgd, {mn, mn, mn, {{4}}}, {mn, mn}, {0, 1, 2, 3, 4, 5}},
       {adamw, {mn, mn, mn, mn, {{8}}}, {mn, mn, mn}, {0, 1, 2, 3, 4, 5, 6, 7}},
@@ -96,6 +96,7 @@ inline std::vector<Sample> attentionSamples(int32_t m, int32_t k, int32_t n) {
   return {
       {attention, {qkv}, {out, sums}, {0, -1, 1, 2, 2, causal, half}},
       {attention, {qkv, mask}, {out, sums}, {0, 1, 2, 3, 2, causal, half}},
+      {attentionGradient, {out, qkv, out, sums}, {qkv}, {0, 1, 2, 3, -1, 4, 2, causal, half}},
       {attentionGradient, {out, qkv, out, sums, mask}, {qkv}, {0, 1, 2, 3, 4, 5, 2, causal, half}},
   };
 }
@@ -109,6 +110,7 @@ inline std::vector<Sample> convolutionSamples(int32_t m, int32_t k, int32_t n) {
   return {
       {conv2d, {images, filter, {{n}}}, {rows}, {0, 1, 3, 2, cpu::kRelu, 2, 2, 1, 2, 1, 1}},
       {conv2dGradient, {rows, filter}, {images}, {0, 1, 2, 0, 2, 2, 1, 2, 1, 1}},
+      {shardConv2d, {images, rows}, {{{1, 4 * k, n}}}, {0, 1, 2, 0, 2, 2, 1, 2, 1, 1, 2, 0, batch}},
       {shardConv2d, {images, rows}, {filter},
        {0, 1, 2, 1, 2, 2, 1, 2, 1, 1, 3, 0, batch / 2, batch}},
   };
@@ -118,6 +120,10 @@ inline std::vector<Sample> samples(int32_t m, int32_t k, int32_t n) {
   std::vector<Sample> all;
   for (auto of : {productSamples, rowSamples, elementSamples, attentionSamples, convolutionSamples})
     for (const Sample& sample : of(m, k, n)) all.push_back(sample);
+  for (int32_t from = cpu::kF32; from <= cpu::kBool; from++) {
+    for (int32_t to = cpu::kF32; to <= cpu::kBool; to++)
+      all.push_back({cpu::OpKind::cast, {{{n}, from}}, {{{n}, to}}, {0, 1}});
+  }
   return all;
 }
 

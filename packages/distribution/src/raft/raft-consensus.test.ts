@@ -596,9 +596,8 @@ it('a new disk passes no call on before it has applied the log up to its joining
   const early = d.propose(bytes('early'));
   await pass(member('a').changeMembers({ add: 'd' }));
   await time.run(1_000);
-  const indices: number[] = [];
-  for (let n = 0; n < 50; n += 1) indices.push(await pass(member('a').propose(bytes('later'))));
-  expect(await pass(early)).toBeGreaterThan(Math.min(...indices));
+  for (let n = 0; n < 50; n += 1) await pass(member('a').propose(bytes('later')));
+  expect(await pass(early)).toBeGreaterThanOrEqual(50);
 });
 
 /** A group whose leader proposes 200 commands, under way. No tick comes for a second. */

@@ -20,8 +20,11 @@ const WORDS: readonly (readonly string[])[] =
 const arena = createHostArena({ id: 41, sizeBytes: 2 ** 24 });
 const components = { arenas: [arena], allocator: createAllocator({ arena }) };
 const kernels = await nativeKernels();
-const backends = [{ wasm: false }, {}, ...(typeof kernels === 'string' ? [] : [{ kernels }])]
-  .map((options) => cpu(options)(components));
+const BACKENDS = {
+  TypeScript: cpu({ wasm: false })(components),
+  WebAssembly: cpu()(components),
+  'native kernels': typeof kernels === 'string' ? kernels : cpu({ kernels })(components),
+};
 
 /** Of the same type, with one leaf or the length of one list changed; and which that is. */
 function* changed(value: unknown): Generator<[where: string, value: unknown]> {
@@ -42,12 +45,18 @@ function* changed(value: unknown): Generator<[where: string, value: unknown]> {
   }
 }
 
+/** All values at once, so that they still fit each other. */
+function changedAlike({ values, ops }: Program): [where: string, Program][] {
+  return [{ shape: [] }, ...DTYPES.map((dtype) => ({ dtype }))].map((change) =>
+    [JSON.stringify(change), { ops, values: values.map((value) => ({ ...value, ...change })) }]);
+}
+
 const countsOf = ({ values }: Program): number[] => values.map(({ shape }) => elementCount(shape));
 const sizeOf = (program: Program): number => countsOf(program).reduce((a, b) => a + b, 0);
 const formOf = ({ ops, values }: Program): string =>
   `${ops.map(Object.keys).join()} ${values.map(({ dtype }) => dtype).join()}`;
 
-/** The smallest of the kit for each set of fields and dtypes; none has an empty value. */
+/** The smallest of the kit for each set of fields and dtypes; each value has several elements. */
 function programsOf(kind: Op['kind']): Program[] {
   const all = operationCases.map(({ program }) => program).filter((program) =>
     program.ops.some((op) => op.kind === kind) && sizeOf(program) < ELEMENTS_MAX);
@@ -75,18 +84,20 @@ function inputsOf({ values }: Program): Inputs {
   }));
 }
 
-test.each(OP_KINDS)('VALIDATE-1: a changed %s is refused, or has the oracle\'s results', (kind) => {
-  const misses = programsOf(kind).flatMap((program) => [...changed(program)]);
+test.for(
+  Object.entries(BACKENDS).flatMap((entry) => OP_KINDS.map((kind) => [kind, ...entry] as const)),
+)('VALIDATE-1: a changed %s is refused, or right on %s', ([kind, , backend], { skip }) => {
+  if (typeof backend === 'string') return skip(backend);
+  const misses = programsOf(kind).flatMap((valid) => [...changed(valid), ...changedAlike(valid)]);
   const failures: string[] = [];
   let ran = 0;
   for (const [where, program] of misses as [string, Program][]) {
     try {
       if (!isValid(program)) continue;
-      for (const backend of backends)
-        holdToOracle(backend, { program, tolerance: 1e-4 }, [inputsOf(program)]);
+      holdToOracle(backend, { program, tolerance: 1e-4 }, [inputsOf(program)]);
       ran += 1;
     } catch (error) {
-      const hasNoRows = error instanceof GpuError && error.message.endsWith('is outside [0, 0)');
+      const hasNoRows = error instanceof GpuError && error.message.endsWith('[0, 0)');
       if (!hasNoRows) failures.push(`${where}: ${String(error)}`);
     }
   }

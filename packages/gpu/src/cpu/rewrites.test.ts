@@ -107,6 +107,8 @@ test.each<Case>([
     const y = product(t);
     return t.add(y, y);
   }],
+  ['of factors of bf16', 'matmul map', (t) =>
+    t.add(t.matmul(t.input([7, 3], 'bf16'), t.input([3, 5], 'bf16')), t.input([7, 5]))],
   ['of an output', 'matmul map', (t) => t.add(t.output(product(t)), t.input([7, 5]))],
   ['of a product that is read twice', 'matmul map map', (t) => {
     const y = product(t);
@@ -146,6 +148,18 @@ test('a residual with strides stays a map, on either side', () => {
     })).toBe('matmul map');
   }
 });
+
+/** Native kernels have another loop for a run so long. */
+const LONG = 70_001;
+
+test.each<Case>([
+  ['forwards', 'view', (t) =>
+    t.view(t.input([2, LONG + 9]), { offset: 2, sizes: [2, LONG], strides: [5, 1] })],
+  ['backwards', 'view', (t) =>
+    t.view(t.input([2, LONG], 'u8'), { offset: LONG - 1, sizes: [LONG], strides: [-1] })],
+  ['of zeros', 'viewGradient', (t) =>
+    t.viewGradient(t.input([2, 0]), { offset: 0, sizes: [0], strides: [1] }, [LONG])],
+])('long runs %s', (_name, kinds, build) => expect(kindsRun(native ?? {}, build)).toBe(kinds));
 
 test('FUSE-1: a map of two results stays, though one has a single reader', () => {
   const both = expression((x) => [element.relu(x), element.add(x, x)]);

@@ -1,5 +1,5 @@
-// Bytes beside a page that ends the process when it is touched: also by masked loads and stores and
-// by assembly, which no sanitizer sees.
+// Bytes beside a page that ends the process when it is touched: also by intrinsics and assembly,
+// which sanitizers may not see.
 #pragma once
 
 #include <sys/mman.h>

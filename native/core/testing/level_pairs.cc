@@ -1,5 +1,5 @@
-// A level for tests: AVX-512-BF16 on plain loops. No other level keeps two numbers in the place of
-// an f32, or reads a packed factor where it lies.
+// A level for tests: AVX-512-BF16 on plain loops. The branches of bf16_matmul.inc for kPairs
+// would else run only where the processor has it.
 #include "cpu/kernels.h"
 
 #include <bit>

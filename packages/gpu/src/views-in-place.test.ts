@@ -46,7 +46,7 @@ function randomProgram(draws: Draws, sizes: Shape): Program {
 
 test.for<[string, BackendFactory | string, number, Shape]>([
   ['TypeScript', cpu({ wasm: false }), 100, [1, 4, 6]],
-  ['WebAssembly', cpu(), 40, [1, 6, 24]],
+  ['WebAssembly', cpu({ wasm: 'always' }), 40, [1, 6, 24]],
   ['native kernels', typeof kernels === 'string' ? kernels : cpu({ kernels }), 100, [1, 6, 24]],
   ['a device', deviceWith(1), 15, [1, 4, 6]],
   ['a device with vectors', deviceWith(4), 15, [1, 6, 8]],

@@ -55,6 +55,7 @@ const CASES: readonly Case[] = [
   ['actors', 'skynet', ['time'], /^sum 499500 peak \d{2,4}$/],
   ['actors', 'steal', ['efficiency'], /^sum -?\d+$/],
   ['dispatch', 'matmul', ['time'], /^selected row 0 1 2 3$/],
+  ['dispatch', 'first-map', ['time'], /^the bits of TypeScript$/],
   ['dispatch', 'step', ['time', 'time_apart'], /^results [\da-f]{16}$/],
   ['gemm', 'f32-512', ['throughput'], /^sum -39\.721 error \d\.\de-\d$/],
   ['gemm', 'f32-1024', ['throughput'], /^sum -39\.721 error \d\.\de-\d$/],

@@ -98,7 +98,7 @@ async function nativeSubjects(): Promise<readonly Subject[]> {
 
 const subjects: readonly Subject[] = [
   ['plain TypeScript', () => ({ wasm: false })],
-  ['WebAssembly', () => ({})],
+  ['WebAssembly', () => ({ wasm: 'always' })],
   ...(await nativeSubjects()),
 ];
 

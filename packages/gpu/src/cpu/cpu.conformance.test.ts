@@ -27,7 +27,8 @@ async function nativeSubjects(): Promise<readonly Subject[]> {
 }
 
 const subjects: readonly Subject[] = [
-  ['cpu in WebAssembly', cpu()],
+  ['cpu without the addon', cpu()],
+  ['cpu in WebAssembly', cpu({ wasm: 'always' })],
   ['cpu in plain TypeScript', cpu({ wasm: false })],
   ...(await nativeSubjects()),
 ];

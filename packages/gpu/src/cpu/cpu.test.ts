@@ -151,3 +151,8 @@ test('NUMERICS-N1: a plain product element is the chain of rounded products in a
   expect(found[0]).toBe(chain);
   expect(found[0]).not.toBe(Math.fround(unrounded));
 });
+
+test('a word that is no value of wasm is not taken for true', () => {
+  const options: object = { wasm: 'never' };
+  expect(() => cpu(options)).toThrow(invalid("wasm is never, it is true, false or 'always'"));
+});

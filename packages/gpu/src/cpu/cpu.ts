@@ -63,8 +63,9 @@ function partsOf(
   for (const arena of arenas) kernels?.registerArena(arena.id, new Uint8Array(arena.memory.buffer));
   const memory = new ArenaMemory(arenas, allocator);
   const scratch = new Scratch<Memory>((sizeBytes) => memory.take(sizeBytes));
-  const usesWasm = kernels === undefined && wasm && canRunWasm();
-  const plain = usesWasm ? new WasmKernels({ arenas, scratch }) : plainKernels;
+  const usesWasm = kernels === undefined && wasm !== false && canRunWasm();
+  const always = wasm === 'always';
+  const plain = usesWasm ? new WasmKernels({ arenas, scratch, always }) : plainKernels;
   const usesAmx = options.amx && kernels?.runsAmx?.() === true;
   const capabilities = capabilitiesOf(kernels, usesAmx);
   return {

@@ -15,7 +15,7 @@ const SPECIAL = [Number.NaN, Infinity, -Infinity, 0, -0, 1e30, -1e30, 2 ** -140]
 
 function kernelsOn(): WasmKernels {
   const { scratch } = arenaScratch(arena, VALUES_END);
-  return new WasmKernels({ arenas: [arena], scratch, emitAfter: 0 });
+  return new WasmKernels({ arenas: [arena], scratch, always: true });
 }
 
 interface Values {

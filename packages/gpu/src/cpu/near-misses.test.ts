@@ -22,8 +22,7 @@ const components = { arenas: [arena], allocator: createAllocator({ arena }) };
 const kernels = await nativeKernels();
 const BACKENDS = {
   TypeScript: cpu({ wasm: false })(components),
-  // Products are WebAssembly; maps and heads so small stay TypeScript (EMIT_AFTER).
-  'the cpu without the addon': cpu()(components),
+  WebAssembly: cpu({ wasm: 'always' })(components),
   'native kernels': typeof kernels === 'string' ? kernels : cpu({ kernels })(components),
 };
 

@@ -10,10 +10,11 @@ export interface CpuOptions {
    */
   readonly kernels?: NativeKernels | undefined;
   /**
-   * False for plain TypeScript alone where there are no native kernels. Does not change any result.
+   * Where there are no native kernels: false for plain TypeScript alone, 'always' for WebAssembly
+   * also where the work is too little to pay for it, as in tests. Does not change any result.
    * @default true
    */
-  readonly wasm?: boolean | undefined;
+  readonly wasm?: boolean | 'always' | undefined;
   /**
    * Threads that native kernels compute on, the calling one among them. Of all backends of a thread
    * the one that was made last decides. Does not change any result.
@@ -42,7 +43,7 @@ export interface CpuOptions {
 /** Every option, set. */
 export interface ResolvedCpuOptions {
   readonly kernels: NativeKernels | undefined;
-  readonly wasm: boolean;
+  readonly wasm: boolean | 'always';
   readonly threads: number;
   readonly oversubscribe: boolean;
   readonly lends: boolean;
@@ -58,7 +59,10 @@ export function resolveCpuOptions(options: CpuOptions = {}): ResolvedCpuOptions 
   checkOptions('cpu', options, Object.keys(cpuDefaults));
   const given = Object.entries(options).filter(([, value]) => value !== undefined);
   const resolved: ResolvedCpuOptions = { ...cpuDefaults, ...Object.fromEntries(given) };
-  const { kernels, threads } = resolved;
+  const { kernels, threads, wasm } = resolved;
+  if (typeof wasm !== 'boolean' && wasm !== 'always') {
+    throw new GpuError('GPU_OPTION_INVALID', `wasm is ${wasm}, it is true, false or 'always'`);
+  }
   if (!Number.isSafeInteger(threads) || threads < 1) {
     throw new GpuError('GPU_OPTION_INVALID', `threads is ${threads}, it is an integer from 1`);
   }

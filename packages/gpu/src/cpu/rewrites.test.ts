@@ -48,7 +48,8 @@ function kindsRun(options: CpuOptions, build: Build): string {
 }
 
 describe.each([
-  ['TypeScript', { wasm: false }], ['the fastest kernels', native ?? {}], ['WebAssembly', {}],
+  ['TypeScript', { wasm: false }], ['the fastest kernels', native ?? {}],
+  ['WebAssembly', { wasm: 'always' as const }],
 ])('INPLACE-1, INPLACE-2, INPLACE-3, INPLACE-4: views on %s', (_kernels, options) => {
   test.each<Case>([
     ['rows of a reshape of rows', 'map map', (t) =>

@@ -17,7 +17,7 @@ const kernels = new WasmKernels({
   scratch: new Scratch(() => {
     throw new Error('optimiser steps need no scratch');
   }),
-  emitAfter: 0,
+  always: true,
 });
 
 function numbers(stream: number, count = COUNT): Float32Array {

@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
 import { createAllocator, createHostArena } from '@ganglion/memory';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { counterUniform } from '../counter-random.js';
 import { element, expression } from '../expression.js';
 import { arenaScratch } from '../fixtures/arena-scratch.js';
 import { createTape } from '../tape.js';
 import { runOnce } from '../testing/index.js';
+import { LinkedModule } from '../wasm/linked-module.js';
 import { SCRATCH_BYTES } from '../wasm/product-functions.js';
 import { cpu } from './cpu.js';
 import { plainKernels } from './plain-kernels.js';
 import { matrixOf } from './plain-product.js';
 import { shardSum } from './plain-shards.js';
-import { canRunWasm, EMIT_AFTER, WasmKernels } from './wasm-kernels.js';
+import { canRunWasm, WasmKernels } from './wasm-kernels.js';
 
 /**
  * WASM-1: whatever runs in WebAssembly, the numbers are those of plain TypeScript. KERNELS-M1: it
@@ -26,7 +27,7 @@ const createScratch = (): ReturnType<typeof arenaScratch> => arenaScratch(arena,
 
 function createKernels(): WasmKernels {
   const { scratch } = createScratch();
-  return new WasmKernels({ arenas: [arena, other], scratch, emitAfter: 0 });
+  return new WasmKernels({ arenas: [arena, other], scratch, always: true });
 }
 
 /** Random numbers in the arena from element `first` on. */
@@ -73,7 +74,7 @@ describe('products in WebAssembly', () => {
   it('of shards are summed as in TypeScript, also after scratch has moved', () => {
     const sizes = { edges: [0, 64, 130, 190, 256], m: 33, n: 17 };
     const { scratch, returned } = createScratch();
-    const kernels = new WasmKernels({ arenas: [arena], scratch, emitAfter: 0 });
+    const kernels = new WasmKernels({ arenas: [arena], scratch, always: true });
     const [wasm, plain] = [shardSum(kernels, sizes), shardSum(plainKernels, sizes)];
     const factors = { a: numbers(0, 256 * 33), b: numbers(16_384, 256 * 17) };
     const [out, wanted] = [numbers(32_768, 33 * 17), numbers(65_536, 33 * 17)];
@@ -114,17 +115,26 @@ describe('the cpu backend without native kernels', () => {
     expect(cpu({ wasm: false })(components).info.name).toBe('plain TypeScript');
   });
 
-  it('gives the same numbers before and after a map is compiled', () => {
+  it.for([
+    { wasm: true, rows: 300, calls: [0, 0, 1, 2] },
+    { wasm: true, rows: 700, calls: [1, 2] },
+    { wasm: 'always', rows: 1, calls: [1, 2] },
+  ] as const)('compiles a map when that pays, to the same numbers: %j', ({ wasm, rows, calls }) => {
+    const called = vi.spyOn(LinkedModule.prototype, 'functionOn');
+    onTestFinished(() => called.mockRestore());
     const tape = createTape();
-    const [x, row] = [tape.input([300, 100]), tape.input([100])];
+    const [x, row] = [tape.input([rows, 100]), tape.input([100])];
     const chain = expression((a, b) => [element.gelu(element.add(a, b)), element.exp(b)]);
     for (const result of tape.map(chain, [x, row])) tape.output(result);
-    const inputs = new Map([[0, numbers(0, 30_000).slice()], [1, numbers(32_768, 100).slice()]]);
+    const inputs = new Map([[0, numbers(0, rows * 100).slice()], [1, numbers(1, 100).slice()]]);
     const allocator = createAllocator({ arena });
-    const backend = cpu()({ arenas: [arena], allocator });
-    const [first, ...later] = Array.from({ length: Math.ceil(EMIT_AFTER / 30_000) + 2 }, () =>
-      runOnce(backend, tape.program(), inputs));
-    for (const outputs of later) assert.deepEqual(outputs, first);
+    const components = { arenas: [arena], allocator };
+    const wanted = runOnce(cpu({ wasm: false })(components), tape.program(), inputs);
+    const backend = cpu({ wasm })(components);
+    for (const soFar of calls) {
+      assert.deepEqual(runOnce(backend, tape.program(), inputs), wanted);
+      expect(called).toHaveBeenCalledTimes(soFar);
+    }
     backend.close();
     expect(allocator.allocatedBytes).toBe(0);
   });

@@ -31,10 +31,16 @@ import { adamwChain, sgdChain } from './update-chains.js';
  *   small, has run little, is too much code or reaches into more than one arena is computed there.
  */
 
-/** Multiply-adds from which a product is worth packing its factors. */
-const PRODUCT_WORK_MIN = 2 ** 14;
-/** Elements that a map computes in TypeScript before it is worth compiling. */
-export const EMIT_AFTER: number = 2 ** 16;
+/** The work that pays for WebAssembly. */
+const WORK_MIN = Object.freeze({
+  /** Multiply-adds: factors are packed for each product. */
+  product: 2 ** 14,
+  /** Multiply-adds of all scores. */
+  attention: 2 ** 16,
+  /** Elements of all launches, with the one that is due: a map is compiled once. */
+  map: 2 ** 16,
+});
+const ANY_WORK: typeof WORK_MIN = Object.freeze({ product: 0, attention: 0, map: 0 });
 /** Steps of all passes of a map: each takes up to 68 locals, and a function may have 50,000. */
 const EMITTED_STEPS_MAX = 512;
 /** Maps that a backend keeps, the latest made; operations hold theirs as long as they live. */
@@ -56,27 +62,27 @@ export function canRunWasm(): boolean {
 export interface WasmKernelsParts {
   readonly arenas: readonly HostArena[];
   readonly scratch: Scratch<Memory>;
-  /** @default EMIT_AFTER */
-  readonly emitAfter?: number;
+  /** Also for work that does not pay for it. @default false */
+  readonly always?: boolean;
 }
 
 export class WasmKernels implements PlainKernels {
   readonly #memories: ReadonlyMap<ArrayBufferLike, ArenaMemory>;
   readonly #scratch: Scratch<Memory>;
-  readonly #emitAfter: number;
+  readonly #workMin: typeof WORK_MIN;
   readonly #products = new LinkedModule(productFunctions);
   readonly #maps = new Map<string, EmittedMap>();
   readonly #attentions = new Map<string, EmittedAttention>();
 
-  constructor({ arenas, scratch, emitAfter = EMIT_AFTER }: WasmKernelsParts) {
+  constructor({ arenas, scratch, always = false }: WasmKernelsParts) {
     this.#memories = new Map(arenas.map(({ memory }) => [memory.buffer, memory]));
     this.#scratch = scratch;
-    this.#emitAfter = emitAfter;
+    this.#workMin = always ? ANY_WORK : WORK_MIN;
   }
 
   product(largest: ProductSize): Product {
     const plain = plainKernels.product(largest);
-    if (!isWorthPacking(largest)) return plain;
+    if (!this.#isWorthPacking(largest)) return plain;
     this.#scratch.reserve(SCRATCH_BYTES);
     const finishers = new Map<string, EmittedMap>();
     return (a, b, out, outOffset, size, epilogue = NO_EPILOGUE, continues = false) => {
@@ -115,7 +121,7 @@ export class WasmKernels implements PlainKernels {
   }
 
   memory(lengths: readonly number[], largest: ProductSize): () => readonly Float32Array[] {
-    if (!isWorthPacking(largest)) return plainKernels.memory(lengths, largest);
+    if (!this.#isWorthPacking(largest)) return plainKernels.memory(lengths, largest);
     const total = lengths.reduce((sum, length) => sum + length, 0);
     this.#scratch.reserve(SCRATCH_BYTES + total * FLOAT_BYTES);
     let last: Uint8Array | undefined;
@@ -180,11 +186,15 @@ export class WasmKernels implements PlainKernels {
     };
   }
 
+  #isWorthPacking({ m, n, k }: ProductSize): boolean {
+    return m * n * k >= this.#workMin.product;
+  }
+
   /** Undefined where there is no code for the size, or too little work for it. */
   #attention(size: AttentionSize): EmittedAttention | undefined {
     const head = headOf(size);
     const work = size.batch * size.heads * size.tokens * size.tokens * size.size;
-    if (!emitsAttention(head) || work < this.#emitAfter) return undefined;
+    if (!emitsAttention(head) || work < this.#workMin.attention) return undefined;
     this.#scratch.reserve(attentionScratchBytes(head));
     const key = JSON.stringify(size);
     const known = this.#attentions.get(key);
@@ -241,7 +251,7 @@ export class WasmKernels implements PlainKernels {
     const known = this.#maps.get(key);
     if (known !== undefined) return known;
     const emit = (): WasmFunction => mapFunction('map', chain, loop, rowOuts);
-    const map = new EmittedMap(emit, loop, this.#memories, this.#emitAfter);
+    const map = new EmittedMap(emit, loop, this.#memories, this.#workMin.map);
     keep(this.#maps, key, map);
     return map;
   }
@@ -259,10 +269,6 @@ function keep<Emitted>(emitted: Map<string, Emitted>, key: string, latest: Emitt
   emitted.set(key, latest);
 }
 
-function isWorthPacking({ m, n, k }: ProductSize): boolean {
-  return m * n * k >= PRODUCT_WORK_MIN;
-}
-
 function epilogueOf({ bias, relu }: Epilogue): Expression | undefined {
   if (bias !== undefined) return relu ? EPILOGUES.biasRelu : EPILOGUES.bias;
   return relu ? EPILOGUES.relu : undefined;
@@ -272,7 +278,7 @@ function addressOf({ data, offset }: Strided): number {
   return data.byteOffset + offset * FLOAT_BYTES;
 }
 
-/** A chain with its loop, compiled once it has computed enough to pay for that. */
+/** A chain with its loop, compiled once its launches have enough elements to pay for that. */
 class EmittedMap {
   readonly #module: LinkedModule;
   readonly #memories: ReadonlyMap<ArrayBufferLike, ArenaMemory>;
@@ -283,12 +289,12 @@ class EmittedMap {
     emit: () => WasmFunction,
     loop: MapLoop,
     memories: ReadonlyMap<ArrayBufferLike, ArenaMemory>,
-    emitAfter: number,
+    elementsMin: number,
   ) {
     this.#module = new LinkedModule(() => [emit()]);
     this.#memories = memories;
     this.#elements = loop.sizes.reduce((product, size) => product * size, loop.length);
-    this.#untilEmitted = emitAfter;
+    this.#untilEmitted = elementsMin;
   }
 
   /**
@@ -296,7 +302,7 @@ class EmittedMap {
    * values do not lie in one arena: nothing was computed.
    */
   run(values: readonly Float32Array[]): boolean {
-    if (this.#untilEmitted > 0) {
+    if (this.#untilEmitted > this.#elements) {
       this.#untilEmitted -= this.#elements;
       return false;
     }

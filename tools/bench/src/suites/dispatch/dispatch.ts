@@ -3,6 +3,7 @@
  * calls the function of a backend that no set holds. `step` is a small network's step in one call,
  * and `time_apart` the same with a call for each operation. `launch-cuda` and `launch-rocm` are
  * what it costs the host to start a training step on a GPU, with graphs and without.
+ * `first-map` is the first launch of a large map without the addon.
  */
 import { fileURLToPath } from 'node:url';
 import type { BenchCase, Contestant, Metric, Suite } from '../../harness/bench-case.js';
@@ -17,6 +18,8 @@ const STEPS = 20_000;
 const SMALL_STEPS = 200;
 const LAUNCHES = 200;
 const SMALL_LAUNCHES = 4;
+const ELEMENTS = 2 ** 22;
+const SMALL_ELEMENTS = 2 ** 17;
 
 const time: Metric = {
   name: 'time',
@@ -78,6 +81,18 @@ const step: BenchCase = {
   },
 };
 
+const firstMap: BenchCase = {
+  suite: 'dispatch',
+  name: 'first-map',
+  samples: 5,
+  peers: [],
+  plan(size) {
+    const intended = size === 'small' ? SMALL_ELEMENTS : ELEMENTS;
+    const contestants = [contestant('ganglion', 'time', ['./first-map-child.js'], intended)];
+    return { intended, work: 'elements', contestants };
+  },
+};
+
 /** `fake` is the fake of CUDA that tests use: it shows our side of the cost, and no driver's. */
 const launches = ['cuda', 'rocm', 'fake'].map((device): BenchCase => ({
   suite: 'dispatch',
@@ -97,5 +112,5 @@ const launches = ['cuda', 'rocm', 'fake'].map((device): BenchCase => ({
 }));
 
 export const dispatch: Suite = {
-  name: 'dispatch', cases: [matmul, step, ...launches], notSupported: {},
+  name: 'dispatch', cases: [matmul, step, firstMap, ...launches], notSupported: {},
 };

@@ -50,7 +50,7 @@ bool checkLabels(const DecodedProgram& program, size_t index, Message* message) 
     const int32_t label = labels.i32()[i];
     if (label >= 0 && static_cast<uint32_t>(label) < classes) continue;
     if (op.kind == OpKind::softmaxCrossEntropy && op.flags != 0 && label == op.option) continue;
-    return refusal.because("label %d of row %llu is not in [0, %u)", label,
+    return refusal.because("label %d of row %llu is outside [0, %u)", label,
                            static_cast<unsigned long long>(i), classes);
   }
   return true;

@@ -72,7 +72,7 @@ void labels() {
     f.labels(32)[1] = bad;
     const std::vector<float> before = f.memory;
     CHECK(f.runWords(p.words()) == Outcome::badLabel);
-    CHECK(strstr(f.message.text, "of row 1 is not in [0, 3)") != nullptr);
+    CHECK(strstr(f.message.text, "of row 1 is outside [0, 3)") != nullptr);
     CHECK(differing(f.memory, before) == 0);
   }
   // Labels that an argmax of the program writes are judged then, not by old memory: the first is 3

@@ -102,7 +102,7 @@ function linesOf(file: string): readonly string[] {
 /** Before a list is taken apart: a password may have a comma. */
 function requireNoLogin(name: string, addresses = ''): void {
   const shown = withoutLogin(addresses);
-  if (shown === addresses) return;
+  if (shown === addresses || !/[@?]/.test(addresses)) return;
   throw usage(`--${name} is ${shown}, and an address takes no user or password`);
 }
 
@@ -135,7 +135,7 @@ function seedsOf(join: string, listen: string): readonly string[] {
   const scheme = schemeOf(listen);
   for (const seed of seeds) {
     if (schemeOf(seed) !== scheme)
-      throw usage(`--join ${seed} and --listen ${listen} must have one scheme`);
+      throw usage(`--join ${withoutLogin(seed)} and --listen ${listen} must have one scheme`);
     requireAddress('join', seed, listen);
     if (/:\/\/.*:0+$/.test(seed)) throw usage(`--join ${seed} has port 0, at which nobody listens`);
   }

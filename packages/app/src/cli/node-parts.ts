@@ -1,4 +1,6 @@
 /** The options of `ganglion node` that choose its parts. */
+import { withoutLogin } from '@ganglion/runtime';
+
 import { dns, etcd, gpus, seedFile, swim } from '../node/index.js';
 import type { GpusOptions, NodeOptions, NodePart, SwimPartOptions } from '../node/index.js';
 import { transportFor } from '../node/transport.js';
@@ -39,7 +41,7 @@ function listOf(text: string | undefined): readonly string[] | undefined {
 
 function dnsOf(name: string): NodePart<'discovery'> {
   const [, host, port] = /^([^:]+):(\d+)$/.exec(name) ?? [];
-  if (host === undefined) throw usage(`--dns is ${name}, must be HOST:PORT`);
+  if (host === undefined) throw usage(`--dns is ${withoutLogin(name)}, must be HOST:PORT`);
   return dns({ host, port: Number(port) });
 }
 

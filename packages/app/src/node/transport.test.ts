@@ -80,6 +80,11 @@ it.each([
   expect(() => parseNodeArguments(['node', '--id=a', argument])).toThrow(message);
 });
 
+it.each(['listen', 'public', 'join', 'dns', 'found'])('nor is a secret given for --%s', (flag) => {
+  const parse = () => parseNodeArguments(['node', '--id=a', `--${flag}=c2VjcmV0IG9mIHRoZQ/+8=`]);
+  expect(parse).toThrow(/^(?!.*(c2Vj|password)).*<22 characters, perhaps a secret>/);
+});
+
 it('a script may lie in a package with an @', () => {
   const { script } = parseNodeArguments(['node', '--id=a', '/node_modules/@shop/start.js']);
   expect(script).toBe('/node_modules/@shop/start.js');

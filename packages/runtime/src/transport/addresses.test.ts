@@ -18,9 +18,9 @@ it.each([
 
 it('a line of a secret file that is taken for an address is not shown', () => {
   const secret = 'c2VjcmV0IG9mIHRoZSBzaG9w/+8=';
-  const shown = 'a text of 28 characters, which may be a secret,';
+  const shown = '<28 characters, perhaps a secret>';
   expect(() => parseHostPort(secret, 'tcp')).toThrow(`${shown} is not tcp://host:port`);
-  expect(() => parseUnixPath(secret)).toThrow(`${shown} is not unix:/path`);
+  expect(() => parseUnixPath(secret)).toThrow(`"${shown}" is not unix:/path`);
   expect(() => parseHostPort('node-a.shop.internal', 'tcp')).toThrow('node-a.shop.internal is not');
 });
 

@@ -13,17 +13,12 @@ function malformed(message: string): RuntimeError {
   return new RuntimeError('RUNTIME_TRANSPORT_ADDRESS', message);
 }
 
-/** A secret file is easily given for a file of addresses. A secret has at least 16 bytes. */
-function refuseSecret(address: string, form: string): void {
-  if (!/^[^:.]{16,}$/.test(address)) return;
-  throw malformed(`a text of ${address.length} characters, which may be a secret, is not ${form}`);
-}
-
 /**
  * An address as people may see it. No transport takes a user or password, but one may be given,
- * before an `@` or behind a `?`.
+ * before an `@` or behind a `?`. A secret, which has at least 16 bytes, may be given in its place.
  */
 export function withoutLogin(address: string): string {
+  if (/^[^:.]{16,}$/.test(address)) return `<${address.length} characters, perhaps a secret>`;
   const isPath = address.startsWith('unix:/') && !address.includes('://');
   if (isPath) return address;
   // With a ? before an @, either side may be the password.
@@ -40,7 +35,6 @@ export function parseHostPort(address: string, scheme: string): Place {
     /^(\w+):\/\/(?:\[([\da-f:.]+)\]|([\w.-]+)):(\d{1,5})$/i.exec(address) ?? [];
   const port = Number(digits);
   if (found === scheme && port <= 65_535) return { host: v6 ?? name ?? '', port };
-  refuseSecret(address, `${scheme}://host:port`);
   throw malformed(`${withoutLogin(address)} is not ${scheme}://host:port with a port up to 65535`);
 }
 
@@ -49,7 +43,6 @@ export function parseHostPort(address: string, scheme: string): Place {
  * @throws RuntimeError RUNTIME_TRANSPORT_ADDRESS
  */
 export function parseUnixPath(address: string): Place {
-  refuseSecret(address, 'unix:/path');
   const path = address.slice('unix:'.length);
   const shown = withoutLogin(address);
   const isFile = !path.endsWith('/') && !path.includes('\0');

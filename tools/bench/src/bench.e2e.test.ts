@@ -126,6 +126,7 @@ test.for([
   ['gemm-opencl', 1],
   ['gemm-vulkan', 1],
   ['operations-opencl', 27],
+  ['layers-wasm', 10],
 ] as const)('kernels/%s has the bits of its peer, cpu', { tags: 'long' }, (row, { skip }) => {
   const [name, metrics] = row;
   const { status, out, err } = bench(

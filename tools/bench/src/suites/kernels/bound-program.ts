@@ -13,11 +13,13 @@ export interface BoundProgram {
 
 /** Numbers below `indices` for i32, and of [0, 1) for others. */
 export function bindProgram(backend: Backend, program: Program, indices: number): BoundProgram {
-  const sizes = program.values.map(({ shape, dtype }) => byteLength(shape, dtype));
+  const sizes = program.values.map(({ shape, dtype, role, part }) =>
+    (role === 'temporary' || part !== undefined ? 0 : byteLength(shape, dtype)));
   const slots: readonly Slot[] = sizes.map((size) => backend.allocate(size));
   const outputs = program.values.flatMap(({ role }, id) => role === 'output' ? [id] : []);
   program.values.forEach((value, id) => {
-    if (value.role === 'input') backend.write(slots[id] as Slot, elements(value, id, indices));
+    if (value.role !== 'input' || value.part !== undefined) return;
+    backend.write(slots[id] as Slot, elements(value, id, indices));
   });
   const executable = backend.compile(program);
   return {

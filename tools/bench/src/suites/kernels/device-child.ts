@@ -1,25 +1,25 @@
 /**
  * One contestant of the kernels suite: every result has the bits of the cpu backend, or does not
- * count. Arguments: a backend, 'gemm' or 'operations', columns of the matrices, how often a sample
+ * count. Arguments: a backend, the name of a work, columns of the matrices, how often a sample
  * runs each program, threads of the cpu backend.
  */
 import { createHash } from 'node:crypto';
-import type { Backend, BackendFactory, Program } from '@ganglion/gpu/contract';
+import type { Backend, BackendFactory } from '@ganglion/gpu/contract';
 import { createAllocator, createHostArena } from '@ganglion/memory';
 import { serveSamples } from '../../child/serve-samples.js';
 import type { BoundProgram } from './bound-program.js';
 import { bindProgram } from './bound-program.js';
-import type { DeviceName } from './devices.js';
+import type { BackendName } from './devices.js';
 import { factoryOf } from './devices.js';
-import { productOf, programsOf } from './programs.js';
+import type { Work } from './works.js';
+import { WORKS } from './works.js';
 
 const ARENA_BYTES = 2 ** 29;
 const MICROSECONDS = 1_000;
 
-const name = process.argv[2] as DeviceName | 'cpu';
+const name = process.argv[2] as BackendName;
 const [n = 0, runs = 0, threads = 0] = process.argv.slice(4).map(Number);
-const programs: Readonly<Record<string, Program>> =
-  process.argv[3] === 'gemm' ? { matmul: productOf(n) } : programsOf(n);
+const programs = WORKS[process.argv[3] as Work](n);
 
 const [factory, cpu] = [factoryOf(name, threads), factoryOf('cpu', threads)];
 if (typeof factory === 'string' || typeof cpu === 'string') {

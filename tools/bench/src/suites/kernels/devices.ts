@@ -11,15 +11,16 @@ export const DRIVERS = Object.freeze({
   rocm: 'an AMD GPU with ROCm',
 });
 
-export type DeviceName = keyof typeof DRIVERS;
+export type BackendName = keyof typeof DRIVERS | 'cpu' | 'wasm';
 
 const FACTORIES = Object.freeze({ opencl, vulkan, cuda, rocm });
 
 /** The first device of a backend, or how to get one; `threads` are those of cpu. */
-export function factoryOf(name: DeviceName | 'cpu', threads: number): BackendFactory | string {
+export function factoryOf(name: BackendName, threads: number): BackendFactory | string {
   const addon = tryNative();
   if (addon instanceof NativeError) return `the native addon: ${addon.message}`;
   if (name === 'cpu') return cpu({ kernels: addon.kernels, threads });
+  if (name === 'wasm') return cpu();
   const driver = addon[name];
   return driver.devices().length === 0 ? DRIVERS[name] : FACTORIES[name]({ driver });
 }

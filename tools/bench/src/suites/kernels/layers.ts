@@ -1,0 +1,34 @@
+/** Programs without products, which have the same bits with the addon and without. */
+import { averagePool2d, createTape, maxPool2d, pad, sum, transpose } from '@ganglion/gpu';
+import type { Tape, Tensor } from '@ganglion/gpu';
+import type { Program, Shape } from '@ganglion/gpu/contract';
+
+const APART = { size: [2, 2], stride: [2, 2] } as const;
+const OVERLAPPING = { size: [3, 3], stride: [2, 2], padding: [1, 1] } as const;
+
+function withGradient(shape: Shape, layer: (tape: Tape, x: Tensor) => Tensor): Program {
+  const tape = createTape();
+  const x = tape.input(shape);
+  const losses = tape.output(layer(tape, x));
+  for (const gradient of tape.gradients({ losses, of: [x] })) tape.output(gradient);
+  return tape.program();
+}
+
+/** Each forward and backward. `n` is a multiple of 16. i32 inputs are to be below n ÷ 4. */
+export function layersOf(n: number): Readonly<Record<string, Program>> {
+  const [matrix, images] = [[4 * n, 2 * n], [4, n / 8, n / 8, 64]];
+  const margins = [1, 2].map((axis) => ({ axis, before: 1, after: 1 }));
+  return {
+    sumOfColumns: withGradient(matrix, (tape, x) => sum(tape, x, [0])),
+    sumOfPixels: withGradient(images, (tape, x) => sum(tape, x, [1, 2])),
+    maxPool2: withGradient(images, (tape, x) => maxPool2d(tape, x, APART)),
+    maxPool3: withGradient(images, (tape, x) => maxPool2d(tape, x, OVERLAPPING)),
+    averagePool2: withGradient(images, (tape, x) => averagePool2d(tape, x, APART)),
+    pad: withGradient(images, (tape, x) => pad(tape, x, margins)),
+    transpose: withGradient(matrix, (tape, x) => transpose(tape, x, [1, 0])),
+    softmax: withGradient(matrix, (tape, x) => tape.softmax(x)),
+    normalize: withGradient(matrix, (tape, x) => tape.normalize(x).out),
+    crossEntropy: withGradient(matrix, (tape, x) =>
+      tape.softmaxCrossEntropy(x, tape.input([4 * n], 'i32'), { scale: 1 }).losses),
+  };
+}

@@ -3,11 +3,17 @@
 // have one order.
 #include <algorithm>
 #include <cstring>
+#include <type_traits>
 
 #include "operations.h"
 
 namespace ganglion::cpu {
 namespace {
+
+// Elements of f32 in a line of the cache.
+constexpr int64_t kBand = 16;
+// Elements that are a multiple of so many apart share few sets of the caches.
+constexpr int64_t kAliasedStep = 256;
 
 // A view with as many axes joined as lie one after another. The last is a run of elements.
 struct ViewLoop {
@@ -16,6 +22,17 @@ struct ViewLoop {
   // Calls each(first element of the run) for the rows of a piece, which follow each other.
   template <typename Each>
   void eachRow(Range rows, Each each) const;
+
+  // Whether rows begin beside each other, as in a transpose, and would each fetch their lines anew.
+  // Then neighbouring rows go together; they share no element.
+  bool hasBands() const {
+    return rank > 0 && strides[rank - 1] == 1 && sizes[rank - 1] >= kBand && length >= kBand &&
+           step > 0 && step % kAliasedStep == 0;
+  }
+
+  // Calls each(first element in its sample, row, count) for up to kBand such rows at a time.
+  template <typename Each>
+  void eachBand(Range rows, Each each) const;
 
   int64_t offset;
   int rank = 0;
@@ -60,6 +77,37 @@ void ViewLoop::eachRow(Range part, Each each) const {
       if (++index[axis] < sizes[axis]) break;
       at -= sizes[axis] * strides[axis];
       index[axis] = 0;
+    }
+  }
+}
+
+template <typename Each>
+void ViewLoop::eachBand(Range part, Each each) const {
+  for (int64_t row = part.from, count; row < part.to; row += count) {
+    count = std::min({kBand, sizes[rank - 1] - row % sizes[rank - 1], part.to - row});
+    eachRow({row % rows, row % rows + 1}, [&](int64_t at) { each(at, row, count); });
+  }
+}
+
+// put(to[j][i], from[i][j]) for i < rows and j < columns; the steps lead from row to row. Through
+// a tile, so that each line is met once.
+template <typename Element, typename Put>
+void transpose(const Element* from, int64_t fromStep, Element* to, int64_t toStep, int64_t rows,
+               int64_t columns, Put put) {
+  const auto turn = [=](int64_t row, int64_t column, auto height, auto width) {
+    Element tile[kBand][kBand];
+    for (int64_t i = 0; i < height; i++) {
+      for (int64_t j = 0; j < width; j++) tile[i][j] = from[(row + i) * fromStep + column + j];
+    }
+    for (int64_t j = 0; j < width; j++) {
+      for (int64_t i = 0; i < height; i++) put(to[(column + j) * toStep + row + i], tile[i][j]);
+    }
+  };
+  constexpr std::integral_constant<int64_t, kBand> kWhole;
+  for (int64_t row = 0; row < rows; row += kBand) {
+    for (int64_t column = 0; column < columns; column += kBand) {
+      if (row + kBand <= rows && column + kBand <= columns) turn(row, column, kWhole, kWhole);
+      else turn(row, column, std::min(kBand, rows - row), std::min(kBand, columns - column));
     }
   }
 }
@@ -116,10 +164,22 @@ void copyLongRuns(const ViewLoop& loop, const Value& a, const Value& out, Range 
   }
 }
 
+// Inlined, it slows short runs.
+template <typename Element>
+[[gnu::noinline]] void copyBands(ViewLoop loop, const Value& a, const Value& out, Range part) {
+  loop.eachBand(part, [&](int64_t at, int64_t row, int64_t count) {
+    const auto* from = reinterpret_cast<const Element*>(a.data) + row / loop.rows * a.inner();
+    auto* to = reinterpret_cast<Element*>(out.data) + row * loop.length;
+    transpose(from + at, loop.step, to, loop.length, loop.length, count,
+              [](Element& place, Element x) { place = x; });
+  });
+}
+
 template <typename Element>
 void copyView(const ViewLoop& loop, const Value& a, const Value& out, Range part,
               const Poll& poll) {
   if (loop.length > kPollElements) return copyLongRuns<Element>(loop, a, out, part, poll);
+  if (loop.hasBands()) return copyBands<Element>(loop, a, out, part);
   auto* to = reinterpret_cast<Element*>(out.data) + part.from * loop.length;
   while (part.from < part.to) {
     const auto* from = reinterpret_cast<const Element*>(a.data) + part.from / loop.rows * a.inner();
@@ -157,6 +217,14 @@ Load loadViewGradient(const Engine& engine, const Op& op) {
   inStretches(poll, inner, kPollElements,
               [&](Range some) { std::fill_n(to + some.from, some.size(), 0.0f); });
   if (loop.length == 0) return;
+  if (loop.hasBands() && loop.length <= kPollElements) {
+    return inStretches(poll, loop.rows, kPollElements / loop.length * kBand, [&](Range some) {
+      loop.eachBand(some, [&](int64_t at, int64_t row, int64_t count) {
+        transpose(from + row * loop.length, loop.length, to + at, loop.step, count, loop.length,
+                  [](float& sum, float x) { sum = sum + x; });
+      });
+    });
+  }
   // Rows that are cut are taken one at a time, so the order is that of a small sample.
   inStretches(poll, loop.rows, std::max(kPollElements / loop.length, int64_t{1}), [&](Range rows) {
     inStretches(poll, loop.length, kPollElements, [&](Range some) {

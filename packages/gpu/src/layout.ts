@@ -83,7 +83,7 @@ function compose(source: View, view: View): View | undefined {
 }
 
 /** As few axes as reach the same elements in the same order. */
-function joinAxes({ offset, sizes, strides }: View): View {
+export function joinAxes({ offset, sizes, strides }: View): View {
   const axes: (readonly [size: number, stride: number])[] = [];
   for (const [axis, size] of sizes.entries()) {
     if (size === 1) continue;

@@ -1,3 +1,4 @@
+import { joinAxes } from '../layout.js';
 import type { View } from '../view.js';
 import type { Held } from './plain-cast.js';
 
@@ -13,28 +14,33 @@ export interface ViewSizes {
   readonly viewed: number;
 }
 
-/** Calls each(element) for all indices in row-major order. */
-function eachElement({ offset, sizes, strides }: View, each: (element: number) => void): void {
+/** Elements from which `set` is faster than a loop. */
+const LONG_RUN = 64;
+
+/** `length` elements of the whole, `step` apart from `first` on; in the view from `at` on. */
+type Run = (first: number, step: number, length: number, at: number) => void;
+
+/** Calls `each` for runs along the last axis of all samples, in row-major order. */
+function eachRun(view: View, { batch, whole, viewed }: ViewSizes, each: Run): void {
+  if (viewed === 0) return; // it may still have 2^30 rows for each sample
+  const { sizes, strides } =
+    joinAxes({ ...view, sizes: [batch, ...view.sizes], strides: [whole, ...view.strides] });
+  const [length, step] = [sizes.at(-1) ?? 1, strides.at(-1) ?? 1];
+  let runs = 0;
   const visit = (axis: number, first: number): void => {
-    if (axis === sizes.length) return each(first);
+    if (axis >= sizes.length - 1) return each(first, step, length, length * runs++);
     const [size, stride] = [sizes[axis] as number, strides[axis] as number];
     for (let i = 0; i < size; i += 1) visit(axis + 1, first + i * stride);
   };
-  visit(0, offset);
+  visit(0, view.offset);
 }
-
-const f = Math.fround;
 
 /** out(batch, viewed) of a(batch, whole). */
 export function viewRows(a: Held, out: Held, view: View, sizes: ViewSizes): void {
-  let to = 0;
-  for (let b = 0; b < sizes.batch; b += 1) {
-    const from = b * sizes.whole;
-    eachElement(view, (element) => {
-      out[to] = a[from + element] as number;
-      to += 1;
-    });
-  }
+  eachRun(view, sizes, (first, step, length, at) => {
+    if (step === 1 && length >= LONG_RUN) out.set(a.subarray(first, first + length), at);
+    else for (let i = 0; i < length; i += 1) out[at + i] = a[first + i * step] as number;
+  });
 }
 
 /** out(rows, n + m) of a(rows, n) and b(rows, m). */
@@ -58,14 +64,9 @@ export function viewGradientRows(
   sizes: ViewSizes,
 ): void {
   out.fill(0, 0, sizes.batch * sizes.whole);
-  if (sizes.viewed === 0) return; // it may still have 2^30 rows for each sample
-  let from = 0;
-  for (let b = 0; b < sizes.batch; b += 1) {
-    const to = b * sizes.whole;
-    eachElement(view, (element) => {
-      const at = to + element;
-      out[at] = f((out[at] as number) + (gradient[from] as number));
-      from += 1;
-    });
-  }
+  eachRun(view, sizes, (first, step, length, at) => {
+    for (let i = 0, to = first; i < length; i += 1, to += step) {
+      out[to] = (out[to] as number) + (gradient[at + i] as number);
+    }
+  });
 }

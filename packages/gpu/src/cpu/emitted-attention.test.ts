@@ -62,6 +62,7 @@ function differing(x: Float32Array, y: Float32Array): number {
 
 const SIZES: readonly (readonly [tokens: number, size: number])[] = [
   [1, 4], [2, 8], [15, 4], [16, 16], [17, 12], [31, 32], [33, 36], [64, 32], [70, 128],
+  [3, 1_024],
 ];
 
 /** For a mask of every head, and of none. */

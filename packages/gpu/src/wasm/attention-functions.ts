@@ -27,7 +27,7 @@ const BLOCK_BYTES = BLOCK_VECTORS * VECTOR_BYTES;
 /** Vectors of a row that are summed in registers together. */
 const ROW_VECTORS = 8;
 /** More dimensions of a head make too much code. */
-const SIZE_MAX = 128;
+const SIZE_MAX = 1_024;
 
 /** Sizes of a head, and in numbers how far a token's queries of all heads are apart. */
 export interface HeadSize {

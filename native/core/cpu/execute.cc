@@ -173,6 +173,8 @@ const Operation& operationOf(OpKind kind) {
       return kNormalizeGradientOperation;
     case OpKind::reduce:
       return kReduceOperation;
+    case OpKind::reduceColumns:
+      return kReduceColumnsOperation;
     case OpKind::softmax:
       return kSoftmaxOperation;
     case OpKind::softmaxGradient:

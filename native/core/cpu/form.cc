@@ -34,6 +34,7 @@ constexpr Form kForms[] = {
     {OpKind::conv2dGradient, "conv2dGradient", 3, 1, kWindowWords, false},
     {OpKind::shardConv2d, "shardConv2d", 3, 1, kWindowWords, true},
     {OpKind::concat, "concat", 3, 1, 1, false},
+    {OpKind::reduceColumns, "reduceColumns", 2, 1, 1, false},
 };
 
 }  // namespace

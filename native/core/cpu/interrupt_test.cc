@@ -200,6 +200,15 @@ void tallShards() {
   sums.value({1, 64}, 0, 4 * 64 * kRows);
   sums.op(OpKind::shardColumnSum, {0, 1, 2, 0, kRows});
   leavesLast(sums, 64 * kRows + 64, kRows);
+  // Only the last row has the largest element.
+  ProgramWords columns;
+  columns.value({1, kRows, 64}, 0, 0);
+  columns.value({1, 64}, 0, 4 * 64 * kRows);
+  columns.op(OpKind::reduceColumns, {0, 1, 1});
+  Decoded largest(columns, 64 * kRows + 64);
+  largest.memory[64 * kRows - 1] = 7;
+  kReduceColumnsOperation.run(largest.engine, largest.op(), {0, 1, 0});
+  CHECK(largest.memory.back() != 7);
   ProgramWords table;
   table.value({1, 2}, 0, 4);
   table.value({1}, 0, 0, kI32);

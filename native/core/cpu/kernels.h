@@ -273,6 +273,9 @@ struct KernelTable {
   // out(columns) = the sum of a(rows,columns) over its rows, in the order of reduce.h.
   void (*columnSum)(const float* a, int64_t stride, int64_t rows, int64_t columns, float* out,
                     const Poll& poll);
+  // Or the largest, as in `reduce`.
+  void (*columnMax)(const float* a, int64_t stride, int64_t rows, int64_t columns, float* out,
+                    const Poll& poll);
   void (*map)(const MapTask& task);
   void (*softmaxCrossEntropy)(const SoftmaxTask& task);
   void (*argmax)(const float* a, int32_t* out, int64_t rows, int64_t columns);

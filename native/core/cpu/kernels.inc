@@ -45,6 +45,7 @@ constexpr bool kPairs = false;
 #include "trigonometry.inc"
 
 #include "rows.inc"
+#include "columns.inc"
 
 #include "normalize.inc"
 
@@ -64,6 +65,7 @@ constexpr KernelTable kTable = {
     .bf16Matmul = bf16Matmul,
     .shardMatmul = shardMatmul,
     .columnSum = columnSum,
+    .columnMax = columnMax,
     .map = map,
     .softmaxCrossEntropy = softmaxCrossEntropy,
     .argmax = argmax,

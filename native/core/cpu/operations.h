@@ -38,6 +38,7 @@ extern const Operation kNormalizeOperation;
 extern const Operation kNormalizeGradientOperation;
 extern const Operation kGatherOperation;
 // shards.cc
+extern const Operation kReduceColumnsOperation;
 extern const Operation kShardColumnSumOperation;
 extern const Operation kShardScatterOperation;
 // views.cc

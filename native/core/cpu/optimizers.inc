@@ -8,8 +8,7 @@ struct Span {
     return n == kW ? load(from + i) : loadPart(from + i, n, 0);
   }
   void write(float* to, Vector x) const {
-    if (n == kW) store(to + i, x);
-    else storePart(to + i, x, n);
+    storeSome(to + i, x, n);
   }
 };
 

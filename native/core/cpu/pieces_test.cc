@@ -116,6 +116,9 @@ class Everything {
     words_.op(OpKind::argmax, {a, i32({rows_})});
     words_.op(OpKind::reduce, {a, narrow(), 0});
     words_.op(OpKind::reduce, {a, narrow(), 1});
+    for (const int32_t how : {0, 1}) {
+      words_.op(OpKind::reduceColumns, {f32({3, rows_, columns_}), f32({3, columns_}), how});
+    }
     const int32_t shares = wide();
     words_.op(OpKind::softmax, {a, shares, 1});
     words_.op(OpKind::softmaxGradient, {a, shares, wide(), 1});

@@ -38,6 +38,7 @@
 //                          which, scale (bits of an f32)
 //     argmax               a, out
 //     reduce               a, out, how (0 for the sum, 1 for the largest element)
+//     reduceColumns        the same, of a `reduce` with `columns`
 //     softmax              a, out, log (0 or 1)
 //     softmaxGradient      gradient, output, out, log
 //     normalize            a, out, scale, centered (0 or 1), epsilon (bits of an f32)
@@ -74,7 +75,7 @@
 namespace ganglion::cpu {
 
 inline constexpr int32_t kMagic = 0x47505247;
-inline constexpr int32_t kVersion = 15;
+inline constexpr int32_t kVersion = 16;
 inline constexpr int32_t kHeaderWords = 8;
 inline constexpr int32_t kValueWords = 16;
 inline constexpr int32_t kMaxRank = 8;
@@ -131,6 +132,7 @@ enum class OpKind : int32_t {
   conv2dGradient = 25,
   shardConv2d = 26,
   concat = 27,
+  reduceColumns = 28,
 };
 
 enum class ElementFunction : int32_t {

@@ -146,6 +146,7 @@ bool mayGrow(OpKind kind, size_t id, size_t axis) {
   switch (kind) {
     case OpKind::argmax:
     case OpKind::reduce:
+    case OpKind::reduceColumns:
       return id == 0 && axis == 1;
     case OpKind::gather:
       return id == 0 && axis == 0;

@@ -27,7 +27,7 @@ void headers() {
   refuses(words, "the words are no program: magic is 0x1");
   words[0] = kMagic;
   words[1] = kVersion + 1;
-  refuses(words, "format 16, known is 15");
+  refuses(words, "format 17, known is 16");
   words[1] = kVersion;
   words[2] = -1;
   refuses(words, "-1 values, the limit is 65536");
@@ -261,6 +261,10 @@ void softmaxOperations() {
           "operation 0 (reduce): value 0: dtype 0 and rank 0, needed are rows of f32");
   refuses(oneOp(OpKind::reduce, {{3, 2}, {2}}, {0, 1, 1}),
           "operation 0 (reduce): value 1: size 2 of axis 0, not 3");
+  refuses(oneOp(OpKind::reduceColumns, {{1, 3, 2}, {1, 2}}, {0, 1, 2}),
+          "operation 0 (reduceColumns): how is 2");
+  refuses(oneOp(OpKind::reduceColumns, {{3, 2}, {2}}, {0, 1, 0}),
+          "operation 0 (reduceColumns): value 0: dtype 0 and rank 2, needed are rows of f32");
   refuses(oneOp(OpKind::softmax, {{3, 2}, {3, 2}}, {0, 1, 2}), "operation 0 (softmax): log is 2");
   refuses(oneOp(OpKind::softmax, {{3, 2}, {2, 3}}, {0, 1, 0}),
           "operation 0 (softmax): value 1: size 2 of axis 0, not 3");

@@ -1,4 +1,4 @@
-// Column sums, softmaxCrossEntropy and argmax: kernels over the rows of a matrix.
+// softmaxCrossEntropy and argmax: kernels over the rows of a matrix.
 
 constexpr int kLaneVectors = kSumLanes / kWidth;
 
@@ -79,48 +79,5 @@ void argmax(const float* a, int32_t* out, int64_t rows, int64_t columns) {
       held = row[j];
     }
     out[i] = best;
-  }
-}
-
-inline void addRows(const float* a, int64_t stride, int64_t rows, int64_t count,
-                    Vector (&lanes)[kSumLanes]) {
-  for (int64_t row = 0; row < rows; row += kSumLanes) {
-#pragma GCC unroll 16
-    for (int l = 0; l < kSumLanes; l++) {
-      if (row + l < rows) lanes[l] = add(lanes[l], loadSome(a + (row + l) * stride, count));
-    }
-  }
-}
-
-// One vector of columns: lane l of the sum is a vector of its own.
-inline Vector columnSumVector(const float* a, int64_t stride, int64_t rows, int64_t count,
-                              Polling& polling) {
-  Vector lanes[kSumLanes];
-#pragma GCC unroll 16
-  for (Vector& lane : lanes) lane = spread(0.0f);
-  // A multiple of the lanes, so that every row is added to the same one as without a pause.
-  constexpr int64_t kRows = 256 * kSumLanes;
-  for (int64_t row = 0; row < rows; row += kRows) {
-    const int64_t some = lesser(kRows, rows - row);
-    addRows(a + row * stride, stride, some, count, lanes);
-    if (polling.stopsAfter(some * kFetchWork)) break;
-  }
-#pragma GCC unroll 4
-  for (int level = 1; level <= __builtin_ctz(kSumLanes); level++) {
-    const int width = kSumLanes >> level;
-#pragma GCC unroll 8
-    for (int i = 0; i < width; i++) lanes[i] = add(lanes[i], lanes[i + width]);
-  }
-  return lanes[0];
-}
-
-void columnSum(const float* a, int64_t stride, int64_t rows, int64_t columns, float* out,
-               const Poll& poll) {
-  Polling polling{poll};
-  for (int64_t j = 0; j < columns && !polling.stopped; j += kW) {
-    const int64_t count = lesser(kW, columns - j);
-    const Vector sums = columnSumVector(a + j, stride, rows, count, polling);
-    if (count == kW) store(out + j, sums);
-    else storePart(out + j, sums, count);
   }
 }

@@ -1,5 +1,6 @@
 // NUMERICS-N2: softmaxCrossEntropy, argmax and column sums against scalar loops in the documented
 // order and against f64.
+#include <algorithm>
 #include <limits>
 
 #include "testing/check.h"
@@ -102,22 +103,25 @@ void softmaxNonFinite() {
   });
 }
 
-void columnSums() {
-  for (int64_t rows : {0, 1, 7, 15, 16, 17, 33, 129, 4096, 8211}) {
-    for (int64_t columns : {0, 1, 7, 8, 16, 17, 33}) {
+void ofColumns() {
+  for (int64_t rows : {0, 1, 2, 4, 7, 9, 15, 16, 17, 33, 129, 4096, 8211}) {
+    for (int64_t columns : {0, 1, 7, 8, 16, 17, 33, 515}) {
       const std::vector<float> a = randomFloats(5, rows * columns);
-      std::vector<float> expected;
+      std::vector<float> expected, largest;
       for (int64_t j = 0; j < columns; j++) {
         std::vector<float> column;
         for (int64_t i = 0; i < rows; i++) {
           column.push_back(a[static_cast<size_t>(i * columns + j)]);
         }
         expected.push_back(laneSum(column));
+        largest.push_back(rows == 0 ? -INFINITY : *std::max_element(column.begin(), column.end()));
       }
       forEachLevel([&](const Level& level) {
         std::vector<float> out(static_cast<size_t>(columns), -7.0f);
         level.kernels->columnSum(a.data(), columns, rows, columns, out.data(), {});
         CHECK(differing(out, expected) == 0);
+        level.kernels->columnMax(a.data(), columns, rows, columns, out.data(), {});
+        CHECK(differing(out, largest) == 0);
       });
     }
   }
@@ -143,7 +147,7 @@ int main() {
   golden();
   softmax();
   softmaxNonFinite();
-  columnSums();
+  ofColumns();
   largestElements();
   return report();
 }

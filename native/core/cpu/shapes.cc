@@ -44,6 +44,7 @@ bool ShapeCheck::check() {
     case OpKind::normalizeGradient:
       return normalizeShapes();
     case OpKind::reduce:
+    case OpKind::reduceColumns:
     case OpKind::softmax:
     case OpKind::softmaxGradient:
       return softmaxRowShapes();
@@ -197,9 +198,15 @@ bool ShapeCheck::normalizeShapes() {
 }
 
 bool ShapeCheck::softmaxRowShapes() {
-  const bool reduces = op_.kind == OpKind::reduce;
+  const bool reduces = op_.kind == OpKind::reduce || op_.kind == OpKind::reduceColumns;
   if (op_.flags != 0 && op_.flags != 1) {
     return refusal_.because("%s is %d", reduces ? "how" : "log", op_.flags);
+  }
+  if (op_.kind == OpKind::reduceColumns) {
+    if (!rows(0, kF32, 3)) return false;
+    Value out = at(0);
+    out.sizes[out.rank - 2] = out.sizes[out.rank - 1];
+    return shape(1, kF32, out.rank - 1, out.sizes);
   }
   if (!rows(0)) return false;
   if (reduces) return rowShape(1, kF32, 0);

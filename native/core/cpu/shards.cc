@@ -1,4 +1,4 @@
-// Sums over the rows of a shard: a part is some columns of some shards.
+// Reductions over the rows of shards or matrices: a part is some columns of some of them.
 #include <algorithm>
 
 #include "operations.h"
@@ -18,9 +18,9 @@ Range rowsOf(const DecodedProgram& program, const Op& op, int64_t shard) {
 
 // Calls each(shard, columns) for the neighbouring columns of a piece.
 template <typename Each>
-void eachShard(const Op& op, int64_t columns, const Piece& piece, Each each) {
+void eachShard(int64_t shards, int64_t columns, const Piece& piece, Each each) {
   const int64_t groups = groupsOf(columns);
-  Range part = piece.of(op.shards * groups);
+  Range part = piece.of(shards * groups);
   while (part.from < part.to) {
     const int64_t first = part.from % groups;
     const int64_t count = std::min(groups - first, part.size());
@@ -39,12 +39,32 @@ void runColumnSum(Engine& engine, const Op& op, const Piece& piece) {
   const DecodedProgram& program = engine.program;
   const Value& a = operand(program, op, 0);
   const int64_t columns = a.inner();
-  eachShard(op, columns, piece, [&](int64_t shard, Range part) {
+  eachShard(op.shards, columns, piece, [&](int64_t shard, Range part) {
     const Range rows = rowsOf(program, op, shard);
     engine.level->kernels->columnSum(a.f32() + rows.from * columns + part.from, columns,
                                      rows.size(), part.size(),
                                      operand(program, op, 1).f32() + shard * columns + part.from,
                                      pollOf(engine, piece.lane));
+  });
+}
+
+Load loadReduceColumns(const Engine& engine, const Op& op) {
+  const Value& a = operand(engine.program, op, 0);
+  const Value& out = operand(engine.program, op, 1);
+  const double work = 0.5 * static_cast<double>(a.elements + out.elements);
+  return {work + 20 * static_cast<double>(out.rows()), out.rows() * groupsOf(a.columns()), false};
+}
+
+void runReduceColumns(Engine& engine, const Op& op, const Piece& piece) {
+  const Value& a = operand(engine.program, op, 0);
+  const Value& out = operand(engine.program, op, 1);
+  const int64_t rows = a.sizes[a.rank - 2], columns = a.columns();
+  const auto& kernels = *engine.level->kernels;
+  const auto reduce = op.flags != 0 ? kernels.columnMax : kernels.columnSum;
+  const Poll poll = pollOf(engine, piece.lane);
+  eachShard(out.rows(), columns, piece, [&](int64_t matrix, Range part) {
+    reduce(a.f32() + matrix * rows * columns + part.from, columns, rows, part.size(),
+           out.f32() + matrix * columns + part.from, poll);
   });
 }
 
@@ -62,7 +82,7 @@ void runScatter(Engine& engine, const Op& op, const Piece& piece) {
   const Value& out = operand(program, op, 2);
   const int64_t columns = gradient.columns();
   const int64_t count = out.sizes[1];
-  eachShard(op, columns, piece, [&](int64_t shard, Range part) {
+  eachShard(op.shards, columns, piece, [&](int64_t shard, Range part) {
     const Range rows = rowsOf(program, op, shard);
     engine.level->kernels->scatter({
         .gradient = gradient.f32() + rows.from * columns + part.from,
@@ -79,6 +99,7 @@ void runScatter(Engine& engine, const Op& op, const Piece& piece) {
 
 }  // namespace
 
+const Operation kReduceColumnsOperation{loadReduceColumns, runReduceColumns};
 const Operation kShardColumnSumOperation{loadColumnSum, runColumnSum};
 const Operation kShardScatterOperation{loadScatter, runScatter};
 

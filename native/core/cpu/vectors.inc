@@ -27,6 +27,11 @@ inline void storePart(float* to, Vector x, int64_t count) {
   for (int64_t i = 0; i < count; i++) to[i] = padded[i];
 }
 
+inline void storeSome(float* to, Vector x, int64_t count) {
+  if (count == kW) store(to, x);
+  else storePart(to, x, count);
+}
+
 // out[i] = each(a[i]).
 template <typename Each>
 inline void mapOne(const float* a, float* out, int64_t count, Each each) {

@@ -56,6 +56,7 @@ inline std::vector<Sample> rowSamples(int32_t m, int32_t k, int32_t n) {
       {softmaxCrossEntropy, {logits, labels}, {each, logits}, {0, 1, 2, 3, 1, 0, half}},
       {argmax, {logits}, {labels}, {0, 1}},
       {reduce, {mn}, {each}, {0, 1, k % 2}},
+      {reduceColumns, {{{2, m, n}}}, {{{2, n}}}, {0, 1, k % 2}},
       {softmax, {mn}, {mn}, {0, 1, k % 2}},
       {softmaxGradient, {mn, mn}, {mn}, {0, 1, 2, k % 2}},
       {normalize, {mn}, {mn, each}, {0, 1, 2, k % 2, half}},

@@ -7,7 +7,7 @@ import { formatShape } from './shape.js';
 import type { Tape, Tensor, WindowProductOptions } from './tensor.js';
 import { stridesOf } from './view.js';
 import type { PadOptions } from './views.js';
-import { pad } from './views.js';
+import { pad, slice } from './views.js';
 import { countWindows } from './windows.js';
 
 /**
@@ -32,6 +32,8 @@ export interface WindowOptions {
 }
 
 const WINDOW_OPTIONS = ['size', 'stride', 'padding'];
+/** So many channels and more stay together, to be copied and reduced as vectors. */
+const VECTOR_CHANNELS_MIN = 4;
 
 export type ConvolutionOptions = WindowOptions & Pick<WindowProductOptions, 'bias' | 'activation'>;
 
@@ -60,16 +62,17 @@ export function conv2d(
 export function maxPool2d(tape: ImageTape, image: Tensor, options: WindowOptions): Tensor {
   checkOperands('maxPool2d', tape, { image });
   const fill = (padded: Tensor, margins: readonly PadOptions[]): Tensor => {
-    const isInside = pad(tape, tape.map(ONE, [image])[0] as Tensor, margins); // one result
+    const pixels = slice(tape, image, { axis: 3, from: 0, to: Math.min(image.shape[3] ?? 0, 1) });
+    const isInside = pad(tape, tape.map(ONE, [pixels])[0] as Tensor, margins); // one result
     return tape.map(OR_LOWEST, [padded, isInside])[0] as Tensor;
   };
-  return tape.reduce(pooled('maxPool2d', tape, image, options, fill), 'max');
+  return pooled('max', tape, image, options, fill);
 }
 
 /** The mean of each window and channel, as (B,H',W',C), the zeros of its padding among them. */
 export function averagePool2d(tape: ImageTape, image: Tensor, options: WindowOptions): Tensor {
   checkOperands('averagePool2d', tape, { image });
-  const sum = tape.reduce(pooled('averagePool2d', tape, image, options), 'sum');
+  const sum = pooled('sum', tape, image, options);
   const [height, width] = options.size;
   return tape.map(divideBy(height * width), [sum])[0] as Tensor; // one result
 }
@@ -79,19 +82,20 @@ function divideBy(count: number): Expression {
 }
 
 /** The element where the second number is 1, and −∞, which is no constant, where that is 0. */
-const OR_LOWEST = expression((x, isInside) => element.pick(isInside, 0, x, element.log(0)));
+const OR_LOWEST = expression((x, isInside) => element.pick(isInside, 0, x, element.divide(-1, 0)));
 
 /**
- * (B,H',W',C, rows · columns).
+ * (B,H',W',C).
  * @param fill puts other numbers in the place of the zeros around an image.
  */
 function pooled(
-  what: string,
+  how: 'sum' | 'max',
   tape: ImageTape,
   image: Tensor,
   options: WindowOptions,
   fill = (padded: Tensor, _margins: readonly PadOptions[]): Tensor => padded,
 ): Tensor {
+  const what = how === 'max' ? 'maxPool2d' : 'averagePool2d';
   checkOptions(what, options, WINDOW_OPTIONS);
   checkF32(what, image);
   const windows = windowsOf(options);
@@ -113,11 +117,15 @@ function pooled(
   const [down, across] = windows.stride;
   const channels = sample[2] ?? 0;
   const [height, width] = size;
-  return tape.view(whole, {
+  const areLast = channels >= VECTOR_CHANNELS_MIN;
+  const ordered = (window: readonly number[], channel: number): readonly number[] =>
+    (areLast ? [...window, channel] : [channel, ...window]);
+  const all = tape.view(whole, {
     offset: 0,
-    sizes: [rows, columns, channels, height, width],
-    strides: [down * row, across * column, 1, row, column],
-  }, [rows, columns, channels, height * width]);
+    sizes: [rows, columns, ...ordered(size, channels)],
+    strides: [down * row, across * column, ...ordered([row, column], 1)],
+  }, [rows, columns, ...ordered([height * width], channels)]);
+  return tape.reduce(all, how, { columns: areLast });
 }
 
 function windowsOf({ size, stride = [1, 1], padding = [0, 0] }: WindowOptions): Windows {

@@ -42,11 +42,7 @@ export class Rule {
       case 'conv2d':
         return this.#conv2d(op, this.#beforeBias(op, upstream));
       case 'batchMatmul':
-        if (this.#of.isOfBatch && this.#of.out.shape.length < 3) {
-          this.#of.refuseShards('factors without a batch axis');
-        }
-        this.#toFactors(op, upstream);
-        return;
+        return this.#batchMatmul(op, upstream);
       case 'map':
         return this.#map(op, this.#of.isRepeated ? gradient : upstream);
       case 'softmaxCrossEntropy':
@@ -115,9 +111,9 @@ export class Rule {
       tape.conv2dGradient(upstream, tensorOf(op.filter), op, tensorOf(op.image).shape.slice(1)));
   }
 
-  #matmul(op: Op & { kind: 'matmul' }, upstream: Tensor): void {
+  #matmul(op: Op & { kind: 'matmul' | 'batchMatmul' }, upstream: Tensor): void {
     const { tape, summed } = this.#context;
-    if (op.packed === true) notSupported(op.kind, 'a packed factor');
+    if (op.kind === 'matmul' && op.packed === true) notSupported(op.kind, 'a packed factor');
     if (op.transposeA) {
       if (this.#of.isOfBatch) this.#of.refuseShards('its left factor transposed');
       this.#toFactors(op, upstream);
@@ -131,6 +127,19 @@ export class Rule {
     });
     this.#of.toRows(op.a, () =>
       tape.matmul(upstream, this.#of.f32(op.b), { transposeB: !op.transposeB }));
+  }
+
+  #batchMatmul(op: Op & { kind: 'batchMatmul' }, upstream: Tensor): void {
+    const { shape } = this.#of.out;
+    if (this.#of.isOfBatch && shape.length < 3) {
+      this.#of.refuseShards('factors without a batch axis');
+    }
+    // A gradient of a shared matrix for each product has shorter chains, and so less error, but
+    // may be far larger than the rows that it is made of.
+    const [k = 0, n = 0, more] = this.#context.tensorOf(op.b).shape;
+    const isLarge = more === undefined && k * n > (shape.at(-2) ?? 0) * (k + n);
+    if (isLarge && !op.transposeA) this.#matmul(op, upstream);
+    else this.#toFactors(op, upstream);
   }
 
   /** Of products for each index of leading axes, to which factors are broadcast. */
@@ -206,19 +215,22 @@ export class Rule {
     }
   }
 
-  /** A sum's goes to all of its row; the largest's is divided among those that are as large. */
+  /** A sum's goes to all of its terms; the largest's is divided among those that are as large. */
   #reduce(op: Op & { kind: 'reduce' }, upstream: Tensor): void {
     const { tape, tensorOf } = this.#context;
+    const columns = op.columns === true;
+    const axis = upstream.shape.length - Number(columns);
+    const over = (each: Tensor): Tensor => this.#of.part(each, each.shape.toSpliced(axis, 0, 1));
     this.#of.toRows(op.a, () => {
       if (op.how === 'sum') {
-        const shape = [...upstream.shape, tensorOf(op.a).shape.at(-1) ?? 1];
-        return tape.map(COPY, [spread(tape, upstream)], shape)[0] as Tensor; // one result
+        const count = tensorOf(op.a).shape.at(columns ? -2 : -1) ?? 1;
+        const shape = upstream.shape.toSpliced(axis, 0, count);
+        return tape.map(COPY, [over(upstream)], shape)[0] as Tensor; // one result
       }
-      const [equal] = tape.map(AS_LARGE, [
-        this.#of.rows(op.a), spread(tape, this.#of.rows(op.out)),
-      ]) as [Tensor];
-      const [share] = tape.map(DIVIDE, [upstream, tape.reduce(equal, 'sum')]) as [Tensor];
-      return this.#of.multiply(equal, spread(tape, share));
+      const [equal] =
+        tape.map(AS_LARGE, [this.#of.rows(op.a), over(this.#of.rows(op.out))]) as [Tensor];
+      const equals = tape.reduce(equal, 'sum', { columns });
+      return this.#of.multiply(equal, over(tape.map(DIVIDE, [upstream, equals])[0] as Tensor));
     });
   }
 

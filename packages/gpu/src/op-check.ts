@@ -8,7 +8,7 @@ import {
 } from './shape.js';
 import {
   checkDtype, checkLabel, checkMask, checkRank, checkStream, factorDtype, headSize, joinedShape,
-  leadingAxes,
+  leadingAxes, reducedShape,
 } from './operand-check.js';
 import { countWindows } from './windows.js';
 import type { View } from './view.js';
@@ -59,7 +59,8 @@ export class OpCheck {
         if (op.how !== 'sum' && op.how !== 'max') {
           this.#refuse(`how is ${String(op.how)}, known are sum and max`);
         }
-        return this.#expect('out', op.out, this.#rows('a', op.a).slice(0, -1));
+        return this.#expect('out', op.out,
+          reducedShape(`${this.#where}: a`, this.#rows('a', op.a), op.columns === true));
       case 'softmax':
         this.#rows('a', op.a);
         return this.#equal({ a: op.a, out: op.out });

@@ -14,7 +14,7 @@ export function mismatch(message: string): never {
 }
 
 /** Options that are true or false: backends would not agree on what another value means. */
-const FLAGS = ['causal', 'centered', 'log', 'sum', 'transposeA', 'transposeB'];
+const FLAGS = ['causal', 'centered', 'columns', 'log', 'sum', 'transposeA', 'transposeB'];
 
 /** @throws GpuError GPU_OPTION_INVALID, GPU_ARGUMENT_INVALID */
 export function checkOptions(what: string, options: object, known: readonly string[]): void {
@@ -56,6 +56,13 @@ export function checkRank(what: string, shape: Shape, least: 1 | 2): void {
   if (shape.length >= least) return;
   const dimensions = least === 1 ? 'one dimension' : 'two dimensions';
   mismatch(`${what} is ${formatShape(shape)}, it has ${dimensions} or more`);
+}
+
+/** Of what `reduce` gives. The first axis, which may be the batch, is no part of a column. */
+export function reducedShape(what: string, shape: Shape, columns = false): Shape {
+  if (!columns) return shape.slice(0, -1);
+  if (shape.length >= 3) return shape.toSpliced(-2, 1);
+  return mismatch(`${what} is ${formatShape(shape)}, with columns it has three dimensions or more`);
 }
 
 /** The axes before the last two of what `batchMatmul` gives. */

@@ -262,7 +262,9 @@ function record(
     const { out, logSum } = tape.attention(tensor(op.qkv), { heads, causal, factor });
     return [out, logSum];
   }
-  if (op.kind === 'reduce') return [tape.reduce(tensor(op.a), op.how)];
+  if (op.kind === 'reduce') {
+    return [tape.reduce(tensor(op.a), op.how, { columns: op.columns === true })];
+  }
   if (op.kind === 'cast') return [tape.cast(tensor(op.a), op.dtype)];
   if (op.kind === 'softmax') return [tape.softmax(tensor(op.a), { log: op.log })];
   if (op.kind === 'concat') {

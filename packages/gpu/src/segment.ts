@@ -81,8 +81,11 @@ export interface SegmentBuilder {
   gather(table: Tensor, indices: Tensor): Tensor;
   /** Without a mask. */
   attention(qkv: Tensor, options: Omit<AttentionOptions, 'mask'>): { readonly out: Tensor };
-  /** The sum or the largest element of each row of (…,N), as (…). */
-  reduce(a: Tensor, how: 'sum' | 'max'): Tensor;
+  /**
+   * The sum or the largest element of each row of (…,N), as (…); with `columns`, of each column of
+   * (B,…,N,C), as (B,…,C).
+   */
+  reduce(a: Tensor, how: 'sum' | 'max', options?: { readonly columns?: boolean }): Tensor;
   /** The elements of `a` in another dtype, such as whole numbers of samples as f32. */
   cast(a: Tensor, dtype: DType): Tensor;
   /** Softmax of each row of (…,N), or its logarithm. */
@@ -141,7 +144,7 @@ export function recordSegment(recording: SegmentRecording): Segment {
       checkOptions('attention in a segment', options, ['heads', 'causal', 'factor']);
       return tape.attention(qkv, options);
     },
-    reduce: (a, how) => tape.reduce(a, how),
+    reduce: (a, how, options) => tape.reduce(a, how, options),
     cast: (a, dtype) => tape.cast(a, dtype),
     softmax: (a, options) => tape.softmax(a, options),
     dropout(a, rate) {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { cpuTemporaryBytes } from './cpu/cpu.js';
 import { element, expression } from './expression.js';
 import { mean, sum } from './sums.js';
 import { createTape } from './tape.js';
@@ -76,4 +77,24 @@ test('batch normalisation of sums has the gradient of finite differences', () =>
       at(middle.with(i, value + step)).get(loss.id)?.[0] ?? Number.NaN);
     expect(found[i]).toBeCloseTo(((above ?? 0) - (below ?? 0)) / 2e-5, 7);
   });
+});
+
+test('a sum along an inner axis makes no copy', () => {
+  const tape = createTape();
+  tape.output(sum(tape, tape.input([4, 1_000, 64]), [1]));
+  expect(cpuTemporaryBytes(tape.program())).toBe(4 * 64 * 4);
+});
+
+test('a matrix that a batch of products shares has no gradient for each of them', () => {
+  const tape = createTape();
+  const weight = tape.parameter([512, 512]);
+  const losses = tape.batchMatmul(tape.input([256, 4, 512]), weight);
+  for (const gradient of tape.gradients({ losses, of: [weight] })) tape.output(gradient);
+  expect(cpuTemporaryBytes(tape.program())).toBeLessThan(2 ** 23);
+});
+
+test.each([[[]], [[3]], [[2, 3]]])('columns of %j would hold the batch, and are refused', (of) => {
+  const tape = createTape();
+  expect(() => tape.reduce(tape.input(of), 'max', { columns: true }))
+    .toThrow(`reduce: a is (${of.join(', ')}), with columns it has three dimensions or more`);
 });

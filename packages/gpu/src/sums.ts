@@ -95,8 +95,6 @@ function sumAxis(
   a: Tensor,
   [outer, count, inner]: readonly [number, number, number],
 ): Tensor {
-  const rows = tape.part(a, 0, [outer, count * inner]);
-  if (inner === 1) return tape.reduce(rows, 'sum');
-  const turned = tape.view(rows, { offset: 0, sizes: [inner, count], strides: [1, inner] });
-  return tape.reduce(turned, 'sum');
+  if (inner === 1) return tape.reduce(tape.part(a, 0, [outer, count]), 'sum');
+  return tape.reduce(tape.part(a, 0, [outer, count, inner]), 'sum', { columns: true });
 }

@@ -1,5 +1,5 @@
 import { checkArgument } from './argument-check.js';
-import { checkDtype, checkLabel, checkOptions } from './operand-check.js';
+import { checkDtype, checkLabel, checkOptions, reducedShape } from './operand-check.js';
 import type { ProgramBuilder } from './program-builder.js';
 import { formatShape } from './shape.js';
 import type { TapeValues } from './tape-values.js';
@@ -53,11 +53,15 @@ export class TapeRows {
     return { losses, gradient };
   }
 
-  reduce(a: Tensor, how: 'sum' | 'max'): Tensor {
+  reduce(a: Tensor, how: 'sum' | 'max', options: { readonly columns?: boolean } = {}): Tensor {
     this.#values.own('reduce: a', a);
+    checkOptions('reduce', options, ['columns']);
+    const { columns } = options;
+    const shape = reducedShape('reduce: a', a.shape, columns);
     if (a.shape.length === 0) return this.reduce(this.#row(a), how);
-    const out = this.#values.result(this.#values.rows('reduce: a', a).slice(0, -1));
-    this.#builder.push({ kind: 'reduce', a: a.id, out: out.id, how });
+    this.#values.rows('reduce: a', a);
+    const out = this.#values.result(shape);
+    this.#builder.push({ kind: 'reduce', a: a.id, out: out.id, how, ...(columns && { columns }) });
     return out;
   }
 

@@ -136,8 +136,11 @@ export interface Tape {
     labels: Tensor,
     options: { readonly scale: number; readonly ignoreLabel?: number | undefined },
   ): { readonly losses: Tensor; readonly gradient: Tensor };
-  /** The sum or the largest element of each row of (…,N), as (…). */
-  reduce(a: Tensor, how: 'sum' | 'max'): Tensor;
+  /**
+   * The sum or the largest element of each row of (…,N), as (…); with `columns`, of each column of
+   * (B,…,N,C), as (B,…,C).
+   */
+  reduce(a: Tensor, how: 'sum' | 'max', options?: { readonly columns?: boolean }): Tensor;
   /** Softmax of each row of (…,N), or its logarithm. */
   softmax(a: Tensor, options?: { readonly log?: boolean }): Tensor;
   /** The gradient of `softmax`, as `gradients` records it. */

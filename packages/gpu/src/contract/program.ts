@@ -206,13 +206,15 @@ export type Op =
   | { readonly kind: 'argmax'; readonly a: ValueId; readonly out: ValueId }
   /**
    * out(…) = the sum of each row of a(…,N), or its largest element: NaN where there is one, −∞ of
-   * no elements, and of zeros +0.
+   * no elements, and of zeros +0. With `columns`, out(B,…,C) = the same of each column of the
+   * matrices a(B,…,N,C).
    */
   | {
       readonly kind: 'reduce';
       readonly a: ValueId;
       readonly out: ValueId;
       readonly how: 'sum' | 'max';
+      readonly columns?: boolean;
     }
   /**
    * For each row x of a(…,N), with m its largest as in `reduce`, e_j = exp(x_j − m) and s = Σ e_j:

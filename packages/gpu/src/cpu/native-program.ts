@@ -33,14 +33,14 @@ interface NativeFormat {
   readonly matmulFlags: Readonly<
     Record<'transposeA' | 'transposeB' | 'relu' | 'packed' | 'amx', number>
   >;
-  readonly ops: Readonly<Record<Op['kind'], number>>;
+  readonly ops: Readonly<Record<Op['kind'] | 'reduceColumns', number>>;
   readonly functions: Readonly<Record<StripFunction, number>>;
 }
 
 /** The numbers of the format. native-program.test.ts compares them with program.h. */
 export const NATIVE_FORMAT: NativeFormat = Object.freeze({
   magic: 0x47505247,
-  version: 15,
+  version: 16,
   headerWords: 8,
   valueWords: 16,
   maxRank: 8,
@@ -79,6 +79,7 @@ export const NATIVE_FORMAT: NativeFormat = Object.freeze({
     conv2dGradient: 25,
     shardConv2d: 26,
     concat: 27,
+    reduceColumns: 28,
   }),
   functions: Object.freeze({
     copy: 1,
@@ -175,7 +176,8 @@ function encodeValue(words: Int32Array, program: Program, id: ValueId): void {
 
 function encodeOp(program: Program, op: Op, usesAmx: boolean): readonly number[] {
   const fields = fieldsOf(program, op, usesAmx);
-  return [NATIVE_FORMAT.ops[op.kind], fields.length + 2, ...fields];
+  const kind = op.kind === 'reduce' && op.columns === true ? 'reduceColumns' : op.kind;
+  return [NATIVE_FORMAT.ops[kind], fields.length + 2, ...fields];
 }
 
 function fieldsOf(program: Program, op: Op, usesAmx: boolean): readonly number[] {

@@ -4,8 +4,8 @@ import { checkOptions } from '../operand-check.js';
 
 export interface CpuOptions {
   /**
-   * Kernels of the native addon. Without them products and maps run in WebAssembly and every other
-   * operation in plain TypeScript, in the numeric profile 'plain-f32'.
+   * Kernels of the native addon. Without them what computes most runs in WebAssembly and the
+   * rest in plain TypeScript, in the numeric profile 'plain-f32'.
    * @default undefined
    */
   readonly kernels?: NativeKernels | undefined;

@@ -12,8 +12,8 @@ import { adamwStep, sgdStep } from './plain-update.js';
  * WebAssembly where that runs. Both give the same bits.
  */
 export interface PlainKernels {
-  /** A function for products of at most this size. @throws GpuError GPU_OUT_OF_MEMORY */
-  product(largest: ProductSize): Product;
+  /** A function for `count` products of at most this size. @throws GpuError GPU_OUT_OF_MEMORY */
+  product(largest: ProductSize, count?: number): Product;
   /** Runs a map on views by value id. */
   map(program: Program, op: Op & { kind: 'map' }): (views: readonly Float32Array[]) => void;
   /**

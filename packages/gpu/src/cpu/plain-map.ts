@@ -6,7 +6,7 @@ import type { MapLoop } from './map-loop.js';
 import { loopOfMap } from './map-loop.js';
 import type { StripStep } from './map-schedule.js';
 import { scheduleMap } from './map-schedule.js';
-import { larger } from './plain-softmax.js';
+import { larger } from './plain-rows.js';
 import type { RowFunctionRun } from './row-functions.js';
 import { rowFunctions } from './row-functions.js';
 

@@ -1,4 +1,3 @@
-import { expF32, logF32 } from '../elementary.js';
 import { LANES } from '../lanes.js';
 import type { Held } from './plain-cast.js';
 
@@ -8,17 +7,19 @@ import type { Held } from './plain-cast.js';
  * index is in range for that reason.
  */
 
-const f = Math.fround;
+/** The larger of two numbers, NaN where either is; of equal ones y. */
+export function larger(x: number, y: number): number {
+  return x > y || Number.isNaN(x) ? x : y;
+}
 
-/** Adds the upper half of the lanes to the lower until one is left; `stride` apart, from `at`. */
-export function foldLanes(lanes: Float32Array, at: number, stride: number): number {
+/** Adds the upper half of the lanes to the lower until one is left. */
+export function foldLanes(lanes: Float32Array): number {
   for (let width = LANES / 2; width >= 1; width /= 2) {
     for (let lane = 0; lane < width; lane += 1) {
-      const low = at + lane * stride;
-      lanes[low] = (lanes[low] as number) + (lanes[low + width * stride] as number);
+      lanes[lane] = (lanes[lane] as number) + (lanes[lane + width] as number);
     }
   }
-  return lanes[at] as number;
+  return lanes[0] as number;
 }
 
 const sumLanes = new Float32Array(LANES);
@@ -29,45 +30,7 @@ export function laneSum(n: number, each: (i: number) => number): number {
   for (let i = 0; i < n; i += 1) {
     sumLanes[i % LANES] = (sumLanes[i % LANES] as number) + each(i);
   }
-  return foldLanes(sumLanes, 0, 1);
-}
-
-/** Columns that are summed at a time: lanes for all of a row would be 16 times as large as it. */
-const COLUMNS = 256;
-const columnLanes = new Float32Array(LANES * COLUMNS);
-
-/** out[outOffset + j] = sum over rows [from, to) of a(rows, n). */
-export function columnSums(
-  a: Float32Array,
-  rows: { readonly from: number; readonly to: number },
-  n: number,
-  out: Float32Array,
-  outOffset: number,
-): void {
-  for (let first = 0; first < n; first += COLUMNS) {
-    const count = Math.min(COLUMNS, n - first);
-    const lanes = columnLanes.fill(0, 0, LANES * count);
-    for (let row = rows.from; row < rows.to; row += 1) {
-      const lane = ((row - rows.from) % LANES) * count;
-      const at = row * n + first;
-      for (let j = 0; j < count; j += 1) {
-        lanes[lane + j] = (lanes[lane + j] as number) + (a[at + j] as number);
-      }
-    }
-    for (let j = 0; j < count; j += 1) out[outOffset + first + j] = foldLanes(lanes, j, count);
-  }
-}
-
-/** What `crossEntropyRows` reads and writes; logits and gradient (m,n), labels and losses (m). */
-export interface CrossEntropyRows {
-  readonly logits: Float32Array;
-  readonly labels: Int32Array;
-  readonly losses: Float32Array;
-  readonly gradient: Float32Array;
-  readonly m: number;
-  readonly n: number;
-  readonly scale: number;
-  readonly ignoreLabel: number | undefined;
+  return foldLanes(sumLanes);
 }
 
 /** Index of the first label outside [0, n) that is not `ignored`, or −1. */
@@ -82,38 +45,6 @@ export function badLabel(
     if ((label < 0 || label >= n) && label !== ignored) return i;
   }
   return -1;
-}
-
-/** `lanes` is scratch of LANES elements. */
-export function crossEntropyRows(rows: CrossEntropyRows, lanes: Float32Array): void {
-  const { logits, labels, losses, gradient, m, n } = rows;
-  const scale = f(rows.scale);
-  for (let i = 0; i < m; i += 1) {
-    const at = i * n;
-    const label = labels[i] as number;
-    if (label === rows.ignoreLabel) {
-      losses[i] = 0;
-      gradient.fill(0, at, at + n);
-      continue;
-    }
-    let largest = logits[at] as number;
-    for (let j = 1; j < n; j += 1) {
-      const x = logits[at + j] as number;
-      if (x > largest) largest = x;
-    }
-    lanes.fill(0, 0, LANES);
-    for (let j = 0; j < n; j += 1) {
-      const e = expF32(f((logits[at + j] as number) - largest));
-      gradient[at + j] = e;
-      lanes[j % LANES] = (lanes[j % LANES] as number) + e;
-    }
-    const sum = foldLanes(lanes, 0, 1);
-    for (let j = 0; j < n; j += 1) {
-      const share = f((gradient[at + j] as number) / sum);
-      gradient[at + j] = f(share - (j === label ? 1 : 0)) * scale;
-    }
-    losses[i] = logF32(sum) - f((logits[at + label] as number) - largest);
-  }
 }
 
 /** out(m) = index of the first largest element of each row of a(m,n), or of its first NaN. */

@@ -3,22 +3,21 @@ import type {
 } from '../contract.js';
 import { GpuError } from '../errors.js';
 import { isIdle } from '../idle-op.js';
-import { LANES } from '../lanes.js';
+import { rowMapOf } from '../row-maps.js';
+import type { RowOp } from '../row-maps.js';
 import { elementCount, lastTwo, rowsOf, stridedIndex } from '../shape.js';
 import { rowStride, valueStrides } from '../strided-value.js';
 import { attentionSize } from './plain-attention.js';
 import { bf16Product, pack, unpacked, widened } from './plain-bf16.js';
 import type { Held } from './plain-cast.js';
 import { castElements, conversionOf } from './plain-cast.js';
+import { columnMaxima, columnSums } from './plain-columns.js';
 import { convolutionStep } from './plain-convolution.js';
 import type { PlainKernels } from './plain-kernels.js';
-import { normalizeGradientRows, normalizeRows } from './plain-normalize.js';
 import { matrixOf } from './plain-product.js';
-import {
-  argmaxRows, badLabel, columnSums, crossEntropyRows, gatherRows, scatterRows,
-} from './plain-rows.js';
+import { crossEntropyStep, rowMapStep } from './plain-row-maps.js';
+import { argmaxRows, badLabel, gatherRows, scatterRows } from './plain-rows.js';
 import { shardProducts, shardSum } from './plain-shards.js';
-import { reduceRows, softmaxGradientRows, softmaxRows } from './plain-softmax.js';
 import { uniformRows } from './plain-uniform.js';
 import type { ViewSizes } from './plain-view.js';
 import { concatRows, viewGradientRows, viewRows } from './plain-view.js';
@@ -111,24 +110,13 @@ class StepBuilder {
         const [m, n] = this.#matrix(op.a);
         return ({ f32, i32 }) => argmaxRows(at(f32, op.a), at(i32, op.out), m, n);
       }
-      case 'normalize': {
-        const [rows, n] = this.#matrix(op.a);
-        return ({ f32 }) => {
-          normalizeRows(at(f32, op.a), at(f32, op.out), at(f32, op.scale), { rows, n }, op);
-        };
-      }
-      case 'normalizeGradient': {
-        const [rows, n] = this.#matrix(op.out);
-        return ({ f32 }) => {
-          const [gradient, output] = [at(f32, op.gradient), at(f32, op.output)];
-          const normalized = { gradient, output, scale: at(f32, op.scale) };
-          normalizeGradientRows(normalized, at(f32, op.out), { rows, n }, op.centered);
-        };
-      }
       case 'reduce':
+        return op.columns === true ? this.#columns(op) : this.#rows(op);
+      case 'normalize':
+      case 'normalizeGradient':
       case 'softmax':
       case 'softmaxGradient':
-        return this.#softmax(op);
+        return this.#rows(op);
       case 'gather':
         return this.#gather(op);
       case 'shardScatter':
@@ -197,7 +185,7 @@ class StepBuilder {
       stridedIndex(valueStrides(this.#program, id, leading.length + 2), leading));
     const count = elementCount(leading);
     const size = { m, n, k };
-    const product = this.#kernels.product(size);
+    const product = this.#kernels.product(size, count);
     return ({ f32 }) => {
       for (let i = 0; i < count; i += 1) {
         const a = matrixOf(at(f32, op.a), aAt(i), aRow, op.transposeA);
@@ -228,28 +216,27 @@ class StepBuilder {
 
   #softmaxCrossEntropy(op: Op & { kind: 'softmaxCrossEntropy' }): Step {
     const [m, n] = this.#matrix(op.logits);
-    const lanes = new Float32Array(LANES);
+    const run = crossEntropyStep(this.#kernels, op, [m, n]);
     return ({ f32, i32 }) => {
       const labels = at(i32, op.labels);
       this.#checkLabels(op.kind, labels, m, n, op.ignoreLabel);
-      const [logits, losses] = [at(f32, op.logits), at(f32, op.losses)];
-      const { scale, ignoreLabel } = op;
-      const values = { logits, labels, losses, gradient: at(f32, op.gradient) };
-      crossEntropyRows({ ...values, m, n, scale, ignoreLabel }, lanes);
+      run(f32, labels);
     };
   }
 
-  #softmax(op: Op & { kind: 'reduce' | 'softmax' | 'softmaxGradient' }): Step {
-    const [rows, n] = this.#matrix(op.kind === 'softmaxGradient' ? op.gradient : op.a);
-    if (op.kind === 'reduce') {
-      return ({ f32 }) => reduceRows(at(f32, op.a), at(f32, op.out), { rows, n }, op.how);
-    }
-    if (op.kind === 'softmax') {
-      return ({ f32 }) => softmaxRows(at(f32, op.a), at(f32, op.out), { rows, n }, op.log);
-    }
+  #rows(op: RowOp): Step {
+    const run = rowMapStep(this.#kernels, rowMapOf(op, (id) => this.#matrix(id)));
+    return ({ f32 }) => run(f32);
+  }
+
+  #columns({ a, out, how }: Op & { kind: 'reduce' }): Step {
+    const [matrices, n] = this.#matrix(out);
+    const rows = this.#program.values[a]?.shape.at(-2) ?? 0;
+    const reduce = how === 'sum' ? columnSums : columnMaxima;
     return ({ f32 }) => {
-      const reads = { gradient: at(f32, op.gradient), output: at(f32, op.output) };
-      softmaxGradientRows(reads, at(f32, op.out), { rows, n }, op.log);
+      for (let i = 0; i < matrices; i += 1) {
+        reduce(at(f32, a), { from: i * rows, to: (i + 1) * rows }, n, at(f32, out), i * n);
+      }
     };
   }
 

@@ -1,7 +1,6 @@
 import type { RowFunction } from '../contract.js';
 import { LANES } from '../lanes.js';
-import { foldLanes } from './plain-rows.js';
-import { larger } from './plain-softmax.js';
+import { foldLanes, larger } from './plain-rows.js';
 
 /** Functions of a row that is given strip by strip, all but its last a multiple of LANES long. */
 export interface RowFunctionRun {
@@ -21,7 +20,7 @@ export const rowFunctions: Readonly<Record<RowFunction, () => RowFunctionRun>> =
           lanes[i % LANES] = (lanes[i % LANES] as number) + (data[at + i] as number); // in range
         }
       },
-      end: () => foldLanes(lanes, 0, 1),
+      end: () => foldLanes(lanes),
     };
   },
   rowMax: () => {

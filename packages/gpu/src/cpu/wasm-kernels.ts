@@ -41,6 +41,10 @@ const WORK_MIN = Object.freeze({
   map: 2 ** 16,
 });
 const ANY_WORK: typeof WORK_MIN = Object.freeze({ product: 0, attention: 0, map: 0 });
+/** Of a batch; smaller products do not pay for their calls, however many they are. */
+const PRODUCTS_COUNTED = 16;
+/** To begin a row takes TypeScript about as long as so many elements. */
+const ROW_ELEMENTS = 16;
 /** Steps of all passes of a map: each takes up to 68 locals, and a function may have 50,000. */
 const EMITTED_STEPS_MAX = 512;
 /** Maps that a backend keeps, the latest made; operations hold theirs as long as they live. */
@@ -80,9 +84,9 @@ export class WasmKernels implements PlainKernels {
     this.#workMin = always ? ANY_WORK : WORK_MIN;
   }
 
-  product(largest: ProductSize): Product {
+  product(largest: ProductSize, count = 1): Product {
     const plain = plainKernels.product(largest);
-    if (!this.#isWorthPacking(largest)) return plain;
+    if (!this.#isWorthPacking(largest, count)) return plain;
     this.#scratch.reserve(SCRATCH_BYTES);
     const finishers = new Map<string, EmittedMap>();
     return (a, b, out, outOffset, size, epilogue = NO_EPILOGUE, continues = false) => {
@@ -186,8 +190,9 @@ export class WasmKernels implements PlainKernels {
     };
   }
 
-  #isWorthPacking({ m, n, k }: ProductSize): boolean {
-    return m * n * k >= this.#workMin.product;
+  #isWorthPacking({ m, n, k }: ProductSize, count = 1): boolean {
+    const counted = m * n === 1 ? 1 : Math.min(count, PRODUCTS_COUNTED); // a dot fills no vector
+    return m * n * k * counted >= this.#workMin.product;
   }
 
   /** Undefined where there is no code for the size, or too little work for it. */
@@ -293,7 +298,8 @@ class EmittedMap {
   ) {
     this.#module = new LinkedModule(() => [emit()]);
     this.#memories = memories;
-    this.#elements = loop.sizes.reduce((product, size) => product * size, loop.length);
+    this.#elements =
+      loop.length === 0 ? 0 : elementCount(loop.sizes) * Math.max(loop.length, ROW_ELEMENTS);
     this.#untilEmitted = elementsMin;
   }
 

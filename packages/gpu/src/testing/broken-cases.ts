@@ -17,6 +17,8 @@ function ofRows(n: number): readonly Broken[] {
   return [
     [{ kind: 'reduce', a: 0, out: 1, how: 'sum' }, [given, sums]],
     [{ kind: 'reduce', a: 0, out: 1, how: 'max' }, [given, sums]],
+    ...(['sum', 'max'] as const).map((how): Broken =>
+      [{ kind: 'reduce', a: 0, out: 1, how, columns: true }, [input(1, n, ROWS), output(1, ROWS)]]),
     [{ kind: 'argmax', a: 0, out: 1 }, [given, value('output', [ROWS], 'i32')]],
     [
       { kind: 'softmaxCrossEntropy', logits: 0, labels: 1, losses: 2, gradient: 3, scale: 0.5 },

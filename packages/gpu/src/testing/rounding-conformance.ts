@@ -111,6 +111,11 @@ const orders: readonly Case[] = [
     values: [input(1, K), output(1)],
     sum: laneSum,
   }),
+  ordered('NUMERICS-N2: a reduce of columns has the 16-lane order', {
+    op: { kind: 'reduce', a: 0, out: 1, how: 'sum', columns: true },
+    values: [input(1, K, 1), output(1, 1)],
+    sum: laneSum,
+  }),
   ordered('NUMERICS-N2: rowSum has the 16-lane order', {
     op: { kind: 'map', expression: ROW_SUM, inputs: [0], outs: [1] },
     values: [input(1, K), output(1, 1)],

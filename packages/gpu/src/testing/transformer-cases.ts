@@ -35,6 +35,21 @@ function normalizeCases(): OperationCase[] {
   }));
 }
 
+function columnCases(): OperationCase[] {
+  const shapes = [
+    [1, 1, 1], [0, 2, 3], [2, 0, 3], [2, 3, 0], [3, 4, 16], [2, 3, 9, 5], [2, 37, 67], [1, 19, 259],
+  ];
+  return shapes.flatMap((shape) => (['sum', 'max'] as const).map((how): OperationCase => ({
+    name: `reduce of the columns of (${shape.join(', ')}), ${how}`,
+    program: single(
+      { kind: 'reduce', a: 0, out: 1, how, columns: true },
+      input(...shape), output(...shape.toSpliced(-2, 1)),
+    ),
+    filling: 'whole',
+    tolerance: 0,
+  })));
+}
+
 function softmaxCases(): OperationCase[] {
   return ROWS.flatMap((shape): OperationCase[] => {
     const name = `of (${shape.join(', ')})`;
@@ -171,6 +186,7 @@ function maskCases(): OperationCase[] {
 export const transformerCases: readonly OperationCase[] = Object.freeze([
   ...normalizeCases(),
   ...softmaxCases(),
+  ...columnCases(),
   ...tableCases(),
   ...attentionCases(),
   ...maskCases(),

@@ -26,6 +26,10 @@ const VIEWS: readonly ViewCase[] = [
     strides: [1, 33],
   },
   {
+    name: 'columns of wide rows', whole: [19, 256], viewed: [2, 35, 19], offset: 3,
+    sizes: [2, 35, 19], strides: [7, 1, 256],
+  },
+  {
     name: 'every third backwards', whole: [100], viewed: [34], offset: 99, sizes: [34],
     strides: [-3],
   },

@@ -13,10 +13,13 @@ function largestOf(row: Float64Array): number {
 }
 
 export function reduce(program: Program, op: Op & { kind: 'reduce' }, read: Read): Float64Array {
-  const [, columns] = matrixOf(program, op.a);
+  const shape = program.values[op.a]?.shape ?? [];
+  const [length = 0, across = 1] = shape.slice(op.columns === true ? -2 : -1);
   const a = read(op.a);
-  return Float64Array.from({ length: countOf(program, op.out) }, (_, row) => {
-    const elements = a.slice(row * columns, (row + 1) * columns);
+  return Float64Array.from({ length: countOf(program, op.out) }, (_, index) => {
+    const [matrix, column] = [Math.floor(index / across), index % across];
+    const elements = Float64Array.from({ length }, (_each, i) =>
+      at(a, (matrix * length + i) * across + column));
     return op.how === 'sum' ? sumOf(elements) : largestOf(elements) + 0;
   });
 }

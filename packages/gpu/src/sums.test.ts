@@ -93,6 +93,13 @@ test('a matrix that a batch of products shares has no gradient for each of them'
   expect(cpuTemporaryBytes(tape.program())).toBeLessThan(2 ** 23);
 });
 
+test('a matrix that transposed samples share has a gradient for each shard', () => {
+  const tape = createTape();
+  const weight = tape.parameter([8, 8]);
+  const losses = tape.batchMatmul(tape.input([4, 8, 2]), weight, { transposeA: true });
+  expect(tape.gradients({ losses, of: [weight], edges: [0, 1, 4] })[0]?.shape).toEqual([2, 8, 8]);
+});
+
 test.each([[[]], [[3]], [[2, 3]]])('columns of %j would hold the batch, and are refused', (of) => {
   const tape = createTape();
   expect(() => tape.reduce(tape.input(of), 'max', { columns: true }))

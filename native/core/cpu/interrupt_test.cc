@@ -195,11 +195,14 @@ void leavesLast(const ProgramWords& program, size_t floats, float finished) {
 
 void tallShards() {
   constexpr int32_t kRows = 1 << 16;
-  ProgramWords sums;
-  sums.value({kRows, 64}, 0, 0);
-  sums.value({1, 64}, 0, 4 * 64 * kRows);
-  sums.op(OpKind::shardColumnSum, {0, 1, 2, 0, kRows});
-  leavesLast(sums, 64 * kRows + 64, kRows);
+  // Narrow and wide ones have loops of their own.
+  for (const int32_t n : {16, 64}) {
+    ProgramWords sums;
+    sums.value({kRows, n}, 0, 0);
+    sums.value({1, n}, 0, 4 * n * kRows);
+    sums.op(OpKind::shardColumnSum, {0, 1, 2, 0, kRows});
+    leavesLast(sums, static_cast<size_t>(n * kRows + n), kRows);
+  }
   // Only the last row has the largest element.
   ProgramWords columns;
   columns.value({1, kRows, 64}, 0, 0);

@@ -44,10 +44,11 @@ export const perRow = (value: ValueId): RowOperand => ({ value, isOfRow: true })
 
 /** A `reduce` is taken as one of rows. */
 export function rowMapOf(op: RowOp, shapeOf: (id: ValueId) => Shape): RowMap {
-  const first = 'a' in op ? op.a : op.gradient;
+  const isGradient = op.kind === 'softmaxGradient' || op.kind === 'normalizeGradient';
+  const first = isGradient ? op.gradient : op.a;
   const shape = shapeOf(first);
   const [, n] = rowsOf(shape);
-  const inputs = ('a' in op ? [first] : [first, op.output]).map(elements);
+  const inputs = (isGradient ? [first, op.output] : [first]).map(elements);
   const map = { shape, inputs, outs: [elements(op.out)] };
   switch (op.kind) {
     case 'reduce':

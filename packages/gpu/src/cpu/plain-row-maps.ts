@@ -47,6 +47,7 @@ export function crossEntropyStep(
       return [multiply(divide(e, sum), scale), sum];
     }),
   });
+  // A pass of its own: of the operands only `losses` has room for a number of each row.
   const maxima = rowMapStep(kernels, {
     shape, inputs: [elements(op.logits)], outs: [perRow(op.losses)], expression: LARGEST,
   });

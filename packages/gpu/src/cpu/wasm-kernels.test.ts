@@ -4,7 +4,9 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { counterUniform } from '../counter-random.js';
 import { element, expression } from '../expression.js';
 import { arenaScratch } from '../fixtures/arena-scratch.js';
+import { elementCount } from '../shape.js';
 import { createTape } from '../tape.js';
+import type { Tape, Tensor } from '../tensor.js';
 import { runOnce } from '../testing/index.js';
 import { LinkedModule } from '../wasm/linked-module.js';
 import { SCRATCH_BYTES } from '../wasm/product-functions.js';
@@ -173,4 +175,46 @@ describe('the cpu backend without native kernels', () => {
     expect(() => backend.matmul(call)).not.toThrow();
     backend.close();
   });
+});
+
+const products = (count: number, m: number, k: number) => (tape: Tape): Tensor =>
+  tape.batchMatmul(tape.input([count, m, k]), tape.input([count, k, m]));
+const head = (tokens: number, size: number) => (tape: Tape): Tensor =>
+  tape.attention(tape.input([1, tokens, 3 * size]), { heads: 1 }).out;
+
+it.for<[string, boolean, (tape: Tape) => Tensor]>([
+  ['one small product', false, products(1, 16, 16)],
+  ['a batch of them', true, products(4, 16, 16)],
+  ['many tiny products', false, products(1_000, 3, 3)],
+  ['a batch of dots', false, products(16, 1, 1_024)],
+  ['a small head', false, head(4, 4)],
+  ['the largest head', true, head(8, 1_024)],
+  ['a softmax of one row', false, (tape) => tape.softmax(tape.input([8_192]))],
+  ['as much in short rows', true, (tape) => tape.softmax(tape.input([4_096, 2]))],
+])('%s is WebAssembly when forced, and by itself: %s', ([, pays, record]) => {
+  const called = vi.spyOn(LinkedModule.prototype, 'functionOn');
+  onTestFinished(() => called.mockRestore());
+  const tape = createTape();
+  tape.output(record(tape));
+  const program = tape.program();
+  const inputs = new Map(program.values.flatMap(({ role, shape }, id) =>
+    (role === 'input' ? [[id, new Float32Array(elementCount(shape))] as const] : [])));
+  const emitted = (['always', true] as const).map((wasm) => {
+    called.mockClear();
+    const backend = cpu({ wasm })({ arenas: [arena], allocator: createAllocator({ arena }) });
+    runOnce(backend, program, inputs);
+    return called.mock.calls.length > 0;
+  });
+  expect(emitted).toEqual([true, pays]);
+});
+
+it('a gradient that is written as a copy of its operation does not read that one\'s `a`', () => {
+  const forward = { kind: 'softmax', a: 0, out: 1, log: false } as const;
+  const backward = { ...forward, kind: 'softmaxGradient', gradient: 2, output: 1, out: 3 } as const;
+  const values = (['input', 'temporary', 'input', 'output'] as const)
+    .map((role) => ({ role, shape: [2], dtype: 'f32' as const }));
+  const backend = cpu()({ arenas: [arena], allocator: createAllocator({ arena }) });
+  const inputs = new Map([[0, [0, 0]], [2, [4, 0]]]);
+  const found = runOnce(backend, { values, ops: [forward, backward] }, inputs);
+  expect([...found.get(3) ?? []]).toEqual([1, -1]);
 });

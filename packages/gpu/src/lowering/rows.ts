@@ -1,4 +1,4 @@
-import { elementCount, lastTwo } from '../shape.js';
+import { elementCount, lastTwo, onePerRow } from '../shape.js';
 import { rowMapOf } from '../row-maps.js';
 import type { RowOp } from '../row-maps.js';
 import { broadcastInput } from './map-step.js';
@@ -14,6 +14,6 @@ export function lowerRows(to: Lowering, op: RowOp): void {
     return runMap(to, { ...map, shape, inputs: [{ value: op.a, strides: [rows * n, 1, n] }] });
   }
   const inputs = map.inputs.map(({ value, isOfRow }) =>
-    broadcastInput(value, isOfRow ? [...to.shapeOf(value), 1] : map.shape, map.shape));
+    broadcastInput(value, isOfRow ? onePerRow(map.shape) : map.shape, map.shape));
   runMap(to, { ...map, inputs });
 }

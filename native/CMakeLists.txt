@@ -82,7 +82,6 @@ add_library(core STATIC
   core/cpu/arenas.cc
   core/cpu/blocks.cc
   core/cpu/casts.cc
-  core/cpu/convolution_shapes.cc
   core/cpu/convolutions.cc
   core/cpu/packs.cc
   core/cpu/decode.cc
@@ -95,12 +94,15 @@ add_library(core STATIC
   core/cpu/heads.cc
   core/cpu/map_loop.cc
   core/cpu/pieces.cc
+  core/cpu/pools.cc
   core/cpu/products.cc
   core/cpu/random.cc
   core/cpu/rows.cc
+  core/cpu/shape_check.cc
   core/cpu/shapes.cc
   core/cpu/shards.cc
   core/cpu/views.cc
+  core/cpu/window_shapes.cc
   core/cpu/windows.cc
   core/cpu/workspace.cc
   core/cuda/api.cc

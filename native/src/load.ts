@@ -33,7 +33,7 @@ export interface Addon {
 }
 
 /** The program format (native/core/cpu/program.h) that this package goes with. */
-const FORMAT_VERSION = 16;
+const FORMAT_VERSION = 17;
 
 const FIX =
   'build it with `npm run build:addon -w @ganglion/native` ' +

@@ -69,11 +69,6 @@ struct View {
   int64_t strides[kMaxViewAxes] = {};
 };
 
-// Of images: each pair is down and across.
-struct Windows {
-  int32_t size[2], stride[2], padding[2];
-};
-
 // `operands` are value ids in the order of the fields; -1 for an absent bias or mask.
 struct Op {
   OpKind kind = OpKind::matmul;

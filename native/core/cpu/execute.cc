@@ -159,6 +159,9 @@ const Operation& operationOf(OpKind kind) {
       return kConv2dGradientOperation;
     case OpKind::shardConv2d:
       return kShardConv2dOperation;
+    case OpKind::pool2d:
+    case OpKind::pool2dGradient:
+      return kPool2dOperation;
     case OpKind::shardColumnSum:
       return kShardColumnSumOperation;
     case OpKind::map:

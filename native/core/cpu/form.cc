@@ -35,6 +35,8 @@ constexpr Form kForms[] = {
     {OpKind::shardConv2d, "shardConv2d", 3, 1, kWindowWords, true},
     {OpKind::concat, "concat", 3, 1, 1, false},
     {OpKind::reduceColumns, "reduceColumns", 2, 1, 1, false},
+    {OpKind::pool2d, "pool2d", 2, 1, kWindowWords, false},
+    {OpKind::pool2dGradient, "pool2dGradient", 3, 1, kWindowWords, false, 1},
 };
 
 }  // namespace

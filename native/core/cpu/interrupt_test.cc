@@ -235,6 +235,16 @@ void gradientsOfViews() {
   }
 }
 
+// One row of windows.
+void widePools() {
+  constexpr int32_t kCount = 1 << 17;
+  ProgramWords p;
+  p.value({1, 1, kCount, 1}, 0, 0);
+  p.value({1, 1, kCount, 1}, 0, 4 * kCount);
+  p.op(OpKind::pool2d, {0, 1, 1, 1, 1, 1, 1, 0, 0});
+  leavesLast(p, 2 * kCount, 1);
+}
+
 // Copies that are one run, however many rows their values have.
 void longCopies() {
   constexpr int32_t kSide = 1 << 10, kCount = kSide * kSide;
@@ -258,6 +268,7 @@ int main() {
   sumsOfShards();
   tallShards();
   gradientsOfViews();
+  widePools();
   longCopies();
   piecesOfMaps();
   interruptions();

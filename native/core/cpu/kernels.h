@@ -179,6 +179,23 @@ struct ScatterTask {
   Poll poll;
 };
 
+// Of images: each pair is down and across.
+struct Windows {
+  int32_t size[2], stride[2], padding[2];
+};
+
+// Of images (B,height,width,channels) with `rows` by `columns` windows each, the rows [from, to) of
+// all images. `gradient` is null on the way forward; with one, these are the rows of whole images.
+struct PoolTask {
+  const float *gradient, *images;
+  float* out;
+  int64_t height, width, channels;
+  Windows windows;
+  int64_t rows, columns, from, to;
+  bool max;
+  Poll poll;
+};
+
 // qkv is (batch, tokens, 3 * heads * size). Heads of all samples are numbered sample by sample.
 struct AttentionShape {
   int64_t batch, tokens, heads, size;
@@ -285,6 +302,7 @@ struct KernelTable {
   void (*normalize)(const NormalizeTask& task);
   void (*normalizeGradient)(const NormalizeGradientTask& task);
   void (*scatter)(const ScatterTask& task);
+  void (*pool)(const PoolTask& task);
   void (*attention)(const AttentionTask& task);
   void (*attentionGradient)(const AttentionGradientTask& task);
   void (*sgd)(const SgdTask& task);

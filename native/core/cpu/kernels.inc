@@ -47,6 +47,8 @@ constexpr bool kPairs = false;
 #include "rows.inc"
 #include "columns.inc"
 
+#include "pool.inc"
+
 #include "normalize.inc"
 
 #include "softmax.inc"
@@ -75,6 +77,7 @@ constexpr KernelTable kTable = {
     .normalize = normalize,
     .normalizeGradient = normalizeGradient,
     .scatter = scatter,
+    .pool = pool,
     .attention = attention,
     .attentionGradient = attentionGradient,
     .sgd = sgd,

@@ -26,6 +26,8 @@ void runShardSumAndUpdate(Engine& engine, const Op& product, const Op& update, c
 extern const Operation kConv2dOperation;
 extern const Operation kConv2dGradientOperation;
 extern const Operation kShardConv2dOperation;
+// pools.cc: its gradient too.
+extern const Operation kPool2dOperation;
 // packs.cc
 extern const Operation kPackOperation;
 // rows.cc

@@ -172,6 +172,12 @@ class Everything {
     words_.op(OpKind::shardConv2d, {image, rows, apart, 0, 3, 3, 2, 1, 1, 1, 3, 0, 1, images});
     const int32_t sum = f32({45, columns_});
     words_.op(OpKind::shardConv2d, {image, rows, sum, 1, 3, 3, 2, 1, 1, 1, 3, 0, 1, images});
+    for (const int32_t how : {0, 1}) {
+      const int32_t pooled = f32({images, 5, 8, 5});
+      words_.op(OpKind::pool2d, {image, pooled, how, 3, 3, 2, 1, 1, 1});
+      words_.op(OpKind::pool2dGradient,
+                {pooled, how == 1 ? image : -1, f32({images, 9, 8, 5}), how, 3, 3, 2, 1, 1, 1});
+    }
   }
   void optimizers(int32_t a) {
     const auto same = [&] { return f32({rows_, columns_}); };

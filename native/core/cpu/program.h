@@ -52,6 +52,8 @@
 //     conv2dGradient       gradient, filter, out, 0, windows
 //     shardConv2d          image, gradient, out, sum (0 or 1), windows, edge count, edges
 //                          windows are their size, stride and padding, each down and across
+//     pool2d               image, out, how (0 for the average, 1 for the largest element), windows
+//     pool2dGradient       gradient, image or -1 for the average, out, how, windows
 //     view                 a, out, offset, kMaxViewAxes sizes, kMaxViewAxes strides; what an index
 //                          does not have is at the end, of size 1
 //     viewGradient         gradient, out, and the same
@@ -75,7 +77,7 @@
 namespace ganglion::cpu {
 
 inline constexpr int32_t kMagic = 0x47505247;
-inline constexpr int32_t kVersion = 16;
+inline constexpr int32_t kVersion = 17;
 inline constexpr int32_t kHeaderWords = 8;
 inline constexpr int32_t kValueWords = 16;
 inline constexpr int32_t kMaxRank = 8;
@@ -133,6 +135,8 @@ enum class OpKind : int32_t {
   shardConv2d = 26,
   concat = 27,
   reduceColumns = 28,
+  pool2d = 29,
+  pool2dGradient = 30,
 };
 
 enum class ElementFunction : int32_t {

@@ -111,6 +111,9 @@ std::vector<int32_t> convolutions() {
   p.op(OpKind::conv2dGradient, {rows, filter, back, 0, 2, 2, 1, 1, 0, 0});
   p.op(OpKind::shardConv2d, {images, rows, apart, 0, 2, 2, 1, 1, 0, 0, 3, 0, 1, 2});
   p.op(OpKind::shardConv2d, {images, rows, sum, 1, 2, 2, 1, 1, 0, 0, 3, 0, 1, 2});
+  const int32_t pooled = p.value({2, 2, 4, 1}, 0, 256);
+  p.op(OpKind::pool2d, {images, pooled, 0, 2, 2, 2, 1, 1, 1});
+  p.op(OpKind::pool2dGradient, {pooled, images, back, 1, 2, 2, 2, 1, 1, 1});
   return p.words();
 }
 

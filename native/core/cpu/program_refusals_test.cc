@@ -27,7 +27,7 @@ void headers() {
   refuses(words, "the words are no program: magic is 0x1");
   words[0] = kMagic;
   words[1] = kVersion + 1;
-  refuses(words, "format 17, known is 16");
+  refuses(words, "format 18, known is 17");
   words[1] = kVersion;
   words[2] = -1;
   refuses(words, "-1 values, the limit is 65536");
@@ -375,6 +375,21 @@ void convolutions() {
           "operation 0 (shardConv2d): value 2: rank 3, not 2");
 }
 
+void pools() {
+  refuses(oneOp(OpKind::pool2d, {{1, 3, 3, 2}, {1, 2, 2, 1}}, {0, 1, 0, 2, 2, 1, 1, 0, 0}),
+          "operation 0 (pool2d): value 1: size 1 of axis 3, not 2");
+  refuses(oneOp(OpKind::pool2d, {{1, 3, 3, 1}, {1, 2, 2, 1}}, {0, 1, 2, 2, 2, 1, 1, 0, 0}),
+          "operation 0 (pool2d): flags 0x2");
+  refuses(oneOp(OpKind::pool2d, {{1, 1, 1, 1}, {1, 1, 3, 1}}, {0, 1, 1, 1, 1, 1, 1, 0, 1}),
+          "operation 0 (pool2d): windows of padding alone, axis 1");
+  refuses(oneOp(OpKind::pool2dGradient, {{1, 2, 2, 1}, {1, 3, 3, 1}},
+                {0, -1, 1, 1, 2, 2, 1, 1, 0, 0}),
+          "operation 0 (pool2dGradient): the largest alone has an image");
+  refuses(oneOp(OpKind::pool2dGradient, {{1, 2, 2, 1}, {1, 3, 3, 1}},
+                {0, 0, 1, 1, 2, 2, 1, 1, 0, 0}),
+          "operation 0 (pool2dGradient): value 0: size 2 of axis 1, not 3");
+}
+
 void shardSums() {
   refuses(oneOp(OpKind::shardMatmul, {{3, 2}, {3, 2}, {2, 2, 2}}, {0, 1, 2, 1, 3, 0, 1, 3}),
           "operation 0 (shardMatmul): value 2: rank 3, not 2");
@@ -479,6 +494,7 @@ int main() {
   batches();
   views();
   convolutions();
+  pools();
   shardSums();
   places();
   maps();

@@ -30,8 +30,11 @@ class ShapeCheck {
   bool softmaxRowShapes();
   bool scatterShapes();
   bool viewShapes();
-  // convolution_shapes.cc
+  // window_shapes.cc: the next three.
   bool convolutionShapes();
+  bool poolShapes();
+  // Operand `rows` has `columns` numbers for each window of operand `images`.
+  bool windowShapes(int images, int rows, uint32_t columns);
   bool attentionShapes();
   // Whether the operand is broadcast to a shape: aligned at the last axis, sizes are equal or 1.
   bool broadcast(int operand, int32_t rank, const uint32_t* sizes);

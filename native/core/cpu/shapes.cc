@@ -8,11 +8,6 @@
 #include "shape_check.h"
 
 namespace ganglion::cpu {
-namespace {
-
-constexpr const char* kDTypeNames[] = {"f32", "i32", "u8", "bf16", "f16", "bool"};
-
-}  // namespace
 
 bool ShapeCheck::check() {
   const uint32_t hyperSize[1] = {op_.kind == OpKind::sgd ? 4u : 8u};
@@ -59,6 +54,9 @@ bool ShapeCheck::check() {
     case OpKind::conv2dGradient:
     case OpKind::shardConv2d:
       return convolutionShapes();
+    case OpKind::pool2d:
+    case OpKind::pool2dGradient:
+      return poolShapes();
     case OpKind::view:
     case OpKind::viewGradient:
       return viewShapes();
@@ -355,41 +353,6 @@ bool ShapeCheck::uniformShapes() {
   if (out.rank == 0) return refusal_.because("out of rank 0, it needs a first axis");
   const uint32_t draws[2] = {out.sizes[0], 2};
   return shape(0, kI32, 2, draws) && shape(1, kF32, out.rank, out.sizes);
-}
-
-bool ShapeCheck::matrix(int operand, int32_t dtype) {
-  const Value& value = at(operand);
-  return shape(operand, dtype, 2, value.sizes);
-}
-
-bool ShapeCheck::rows(int operand, int32_t dtype, int32_t least) {
-  const Value& value = at(operand);
-  if (value.dtype == dtype && value.rank >= least) return true;
-  return refusal_.because("value %d: dtype %d and rank %d, needed are rows of %s",
-                          op_.operands[operand], value.dtype, value.rank, kDTypeNames[dtype]);
-}
-
-bool ShapeCheck::rowShape(int operand, int32_t dtype, int of) {
-  return shape(operand, dtype, at(of).rank - 1, at(of).sizes);
-}
-
-bool ShapeCheck::shape(int operand, int32_t dtype, int32_t rank,
-                    const uint32_t* sizes) {
-  const Value& value = at(operand);
-  const int32_t id = op_.operands[operand];
-  if (value.dtype != dtype) {
-    return refusal_.because("value %d: dtype %d, not %d", id, value.dtype, dtype);
-  }
-  if (value.rank != rank) {
-    return refusal_.because("value %d: rank %d, not %d", id, value.rank, rank);
-  }
-  for (int32_t axis = 0; axis < rank; axis++) {
-    if (value.sizes[axis] != sizes[axis]) {
-      return refusal_.because("value %d: size %u of axis %d, not %u", id, value.sizes[axis], axis,
-                      sizes[axis]);
-    }
-  }
-  return true;
 }
 
 bool checkShapes(const DecodedProgram& program, const Op& op, const Refusal& refusal) {

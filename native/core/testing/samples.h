@@ -108,7 +108,12 @@ inline std::vector<Sample> convolutionSamples(int32_t m, int32_t k, int32_t n) {
   const int32_t batch = m % 5, down = m % 4, across = m % 11;
   const Operand images{{batch, down, across, k}}, filter{{4 * k, n}};
   const Operand rows{{batch, down + 1, across / 2 + 1, n}};
+  const Operand pooled{{batch, down + 1, across / 2 + 1, k}};
   return {
+      {pool2d, {images}, {pooled}, {0, 1, 0, 2, 2, 1, 2, 1, 1}},
+      {pool2d, {images}, {pooled}, {0, 1, 1, 2, 2, 1, 2, 1, 1}},
+      {pool2dGradient, {pooled}, {images}, {0, -1, 1, 0, 2, 2, 1, 2, 1, 1}},
+      {pool2dGradient, {pooled, images}, {images}, {0, 1, 2, 1, 2, 2, 1, 2, 1, 1}},
       {conv2d, {images, filter, {{n}}}, {rows}, {0, 1, 3, 2, cpu::kRelu, 2, 2, 1, 2, 1, 1}},
       {conv2dGradient, {rows, filter}, {images}, {0, 1, 2, 0, 2, 2, 1, 2, 1, 1}},
       {shardConv2d, {images, rows}, {{{1, 4 * k, n}}}, {0, 1, 2, 0, 2, 2, 1, 2, 1, 1, 2, 0, batch}},

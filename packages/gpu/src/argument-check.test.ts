@@ -43,6 +43,8 @@ const METHODS: Record<keyof Tape, unknown[]> = {
   attentionGradient: [attended.out, qkv, { ...attended, mask: a }],
   conv2d: [image, a, windows], conv2dGradient: [image, a, windows, [2, 2, 2]],
   shardConv2d: [image, image, windows, { edges: [0, 1] }],
+  pool2d: [image, { ...windows, how: 'max' }],
+  pool2dGradient: [image, image, { ...windows, how: 'max' }],
   view: [a, view, [2]], viewGradient: [a, view, [2]], part: [a, 0, [2]], concat: [a, a, 0],
   uniform: [draws, [2], { seed: 1 }], cast: [a, 'f16'], apply: [definition, [a]],
   checkpoint: [() => t.relu(a)], detach: [a], noGrad: [() => a],

@@ -165,6 +165,7 @@ export type {
   Channel, Collectives, Communicator, GroupId, Membership, Span, Transfer,
 } from './contract/collectives.js';
 export type { ConvolutionOp, Windows } from './contract/convolution.js';
+export type { Pooling, PoolOp } from './contract/pool.js';
 export type { Device, DeviceFactory } from './contract/device.js';
 export type { ViewOp } from './contract/view.js';
 export type {

@@ -1,22 +1,13 @@
 import { checkOperands } from './argument-check.js';
-import type { Expression, Windows } from './contract.js';
-import { element, expression } from './expression.js';
-import { ONE } from './named-expressions.js';
-import { checkF32, checkOptions, mismatch } from './operand-check.js';
-import { formatShape } from './shape.js';
+import type { Pooling, Windows } from './contract.js';
+import { checkF32, checkOptions } from './operand-check.js';
 import type { Tape, Tensor, WindowProductOptions } from './tensor.js';
-import { stridesOf } from './view.js';
-import type { PadOptions } from './views.js';
-import { pad, slice } from './views.js';
-import { countWindows } from './windows.js';
+import { pooledShape } from './windows.js';
 
-/**
- * Convolution and pooling in two dimensions of images (B,H,W,C): an operation of its own, and
- * reductions of views of windows.
- */
+/** Convolution and pooling in two dimensions of images (B,H,W,C). */
 
 /** What these record with: a tape or the builder of a segment. */
-export type ImageTape = Pick<Tape, 'conv2d' | 'view' | 'viewGradient' | 'reduce' | 'map'>;
+export type ImageTape = Pick<Tape, 'conv2d' | 'pool2d'>;
 
 /** Which windows of an image there are. */
 export interface WindowOptions {
@@ -32,8 +23,6 @@ export interface WindowOptions {
 }
 
 const WINDOW_OPTIONS = ['size', 'stride', 'padding'];
-/** So many channels and more stay together, to be copied and reduced as vectors. */
-const VECTOR_CHANNELS_MIN = 4;
 
 export type ConvolutionOptions = WindowOptions & Pick<WindowProductOptions, 'bias' | 'activation'>;
 
@@ -56,76 +45,31 @@ export function conv2d(
 
 /**
  * The largest element of each window and channel, as (B,H',W',C). Of padding there is none among
- * them: only the image's own elements count. Where all of those are −∞, the padding takes its
- * share of the gradient. Equal ones share it; a window with a NaN has NaN for all its elements.
+ * them: only the image's own elements count. Equal ones share the gradient; a window with a NaN
+ * has NaN for all its elements.
  */
 export function maxPool2d(tape: ImageTape, image: Tensor, options: WindowOptions): Tensor {
-  checkOperands('maxPool2d', tape, { image });
-  const fill = (padded: Tensor, margins: readonly PadOptions[]): Tensor => {
-    const pixels = slice(tape, image, { axis: 3, from: 0, to: Math.min(image.shape[3] ?? 0, 1) });
-    const isInside = pad(tape, tape.map(ONE, [pixels])[0] as Tensor, margins); // one result
-    return tape.map(OR_LOWEST, [padded, isInside])[0] as Tensor;
-  };
-  return pooled('max', tape, image, options, fill);
+  return pooled('max', tape, image, options);
 }
 
 /** The mean of each window and channel, as (B,H',W',C), the zeros of its padding among them. */
 export function averagePool2d(tape: ImageTape, image: Tensor, options: WindowOptions): Tensor {
-  checkOperands('averagePool2d', tape, { image });
-  const sum = pooled('sum', tape, image, options);
-  const [height, width] = options.size;
-  return tape.map(divideBy(height * width), [sum])[0] as Tensor; // one result
+  return pooled('average', tape, image, options);
 }
 
-function divideBy(count: number): Expression {
-  return expression((x) => element.divide(x, count));
-}
-
-/** The element where the second number is 1, and −∞, which is no constant, where that is 0. */
-const OR_LOWEST = expression((x, isInside) => element.pick(isInside, 0, x, element.divide(-1, 0)));
-
-/**
- * (B,H',W',C).
- * @param fill puts other numbers in the place of the zeros around an image.
- */
 function pooled(
-  how: 'sum' | 'max',
+  how: Pooling['how'],
   tape: ImageTape,
   image: Tensor,
   options: WindowOptions,
-  fill = (padded: Tensor, _margins: readonly PadOptions[]): Tensor => padded,
 ): Tensor {
-  const what = how === 'max' ? 'maxPool2d' : 'averagePool2d';
+  const what = `${how}Pool2d`;
+  checkOperands(what, tape, { image });
   checkOptions(what, options, WINDOW_OPTIONS);
   checkF32(what, image);
-  const windows = windowsOf(options);
-  const { size, padding } = windows;
-  const { shape } = countWindows(windows, image.shape, (message) =>
-    mismatch(`${what}: ${message}`));
-  if (padding.some((margin, axis) => margin >= (size[axis] ?? 0))) {
-    mismatch(`${what}: padding ${formatShape(padding)} is not below the window's size ` +
-      formatShape(size));
-  }
-  const margins = padding.map((margin, axis) =>
-    ({ axis: axis + 1, before: margin, after: margin }));
-  const whole = padding.every((margin) => margin === 0)
-    ? image
-    : fill(pad(tape, image, margins), margins);
-  const [, rows = 0, columns = 0] = shape;
-  const [, ...sample] = whole.shape;
-  const [row = 0, column = 0] = stridesOf(sample);
-  const [down, across] = windows.stride;
-  const channels = sample[2] ?? 0;
-  const [height, width] = size;
-  const areLast = channels >= VECTOR_CHANNELS_MIN;
-  const ordered = (window: readonly number[], channel: number): readonly number[] =>
-    (areLast ? [...window, channel] : [channel, ...window]);
-  const all = tape.view(whole, {
-    offset: 0,
-    sizes: [rows, columns, ...ordered(size, channels)],
-    strides: [down * row, across * column, ...ordered([row, column], 1)],
-  }, [rows, columns, ...ordered([height * width], channels)]);
-  return tape.reduce(all, how, { columns: areLast });
+  const pooling = { ...windowsOf(options), how };
+  pooledShape(what, pooling, image.shape); // refuses under the name that was called
+  return tape.pool2d(image, pooling);
 }
 
 function windowsOf({ size, stride = [1, 1], padding = [0, 0] }: WindowOptions): Windows {

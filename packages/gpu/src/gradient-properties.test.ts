@@ -84,9 +84,9 @@ describe('ARCHITECTURE G5: gradients of random networks agree with finite differ
     const kinds = new Set(tasks.flatMap(({ program }) => program.ops.map(({ kind }) => kind)));
     expect([...kinds].toSorted()).toEqual([
       'argmax', 'attention', 'attentionGradient', 'batchMatmul', 'concat', 'conv2d',
-      'conv2dGradient', 'gather', 'map', 'matmul', 'normalize', 'normalizeGradient', 'reduce',
-      'shardColumnSum', 'shardConv2d', 'shardMatmul', 'shardScatter', 'softmax',
-      'softmaxCrossEntropy', 'softmaxGradient', 'uniform', 'view', 'viewGradient',
+      'conv2dGradient', 'gather', 'map', 'matmul', 'normalize', 'normalizeGradient', 'pool2d',
+      'pool2dGradient', 'reduce', 'shardColumnSum', 'shardConv2d', 'shardMatmul', 'shardScatter',
+      'softmax', 'softmaxCrossEntropy', 'softmaxGradient', 'uniform', 'view', 'viewGradient',
     ]);
   });
 });

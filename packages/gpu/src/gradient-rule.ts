@@ -41,6 +41,9 @@ export class Rule {
         return this.#matmul(op, this.#beforeBias(op, upstream));
       case 'conv2d':
         return this.#conv2d(op, this.#beforeBias(op, upstream));
+      case 'pool2d':
+        this.#of.toRows(op.image, () => tape.pool2dGradient(upstream, this.#of.rows(op.image), op));
+        return;
       case 'batchMatmul':
         return this.#batchMatmul(op, upstream);
       case 'map':

@@ -2,6 +2,7 @@ import type { AttentionOp, ConvolutionOp, DType, Op, Program, Shape, ValueId } f
 import { GpuError } from './errors.js';
 import { checkExpression, readsRows, rowNumbers } from './expression.js';
 import { mapShape } from './map-shape.js';
+import { poolSides } from './pool-size.js';
 import { isShardCount, MAX_SHARDS } from './reduction-tree.js';
 import {
   broadcasts, elementCount, formatShape, lastTwo, onePerRow, packedShape, rowsOf, sameShape,
@@ -10,7 +11,7 @@ import {
   checkDtype, checkLabel, checkMask, checkRank, checkStream, factorDtype, headSize, joinedShape,
   leadingAxes, reducedShape,
 } from './operand-check.js';
-import { countWindows } from './windows.js';
+import { countWindows, pooledShape } from './windows.js';
 import type { View } from './view.js';
 import { checkView } from './view.js';
 
@@ -81,6 +82,9 @@ export class OpCheck {
       case 'conv2dGradient':
       case 'shardConv2d':
         return this.#convolution(op);
+      case 'pool2d':
+      case 'pool2dGradient':
+        return this.#pool(op);
       case 'view':
         return this.#view(op, op.a, op.out);
       case 'viewGradient':
@@ -287,6 +291,17 @@ export class OpCheck {
     if (op.kind === 'conv2dGradient') return;
     if (op.bias !== undefined) this.#expect('bias', op.bias, [n]);
     this.#activation(op.activation);
+  }
+
+  #pool(op: Op & { kind: 'pool2d' | 'pool2dGradient' }): void {
+    const [images, pooled] = poolSides(op);
+    const { shape } = this.#value(images);
+    const name = op.kind === 'pool2d' ? 'out' : 'gradient';
+    this.#expect(name, pooled, pooledShape(this.#where, op, shape));
+    this.#dtype('out', op.out, 'f32');
+    if (op.image !== undefined) this.#expect('image', op.image, shape);
+    if (op.kind === 'pool2d' || (op.image !== undefined) === (op.how === 'max')) return;
+    this.#refuse('the gradient of max has an image, that of an average has none');
   }
 
   #view(view: View, wholeId: ValueId, viewedId: ValueId): void {

@@ -33,6 +33,8 @@ export const OP_KINDS: readonly Op['kind'][] = Object.freeze([
   'conv2d',
   'conv2dGradient',
   'shardConv2d',
+  'pool2d',
+  'pool2dGradient',
   'view',
   'viewGradient',
   'concat',
@@ -101,6 +103,10 @@ export function operandsOf(op: Op): Operands {
       return { reads: [op.gradient, op.filter], writes: [op.out] };
     case 'shardConv2d':
       return { reads: [op.image, op.gradient], writes: [op.out] };
+    case 'pool2d':
+      return { reads: [op.image], writes: [op.out] };
+    case 'pool2dGradient':
+      return { reads: [op.gradient, op.image].filter((id) => id !== undefined), writes: [op.out] };
     case 'uniform':
       return { reads: [op.draws], writes: [op.out] };
     case 'viewGradient':

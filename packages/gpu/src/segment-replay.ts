@@ -192,6 +192,7 @@ function renumber(op: SegmentOp, ids: ReadonlyMap<ValueId, ValueId>): SegmentOp 
   }
   if (op.kind === 'concat') return { ...op, a: of(op.a), b: of(op.b), out: of(op.out) };
   if (op.kind === 'viewGradient') return { ...op, gradient: of(op.gradient), out: of(op.out) };
+  if (op.kind === 'pool2d') return { ...op, image: of(op.image), out: of(op.out) };
   const bias = op.bias === undefined ? {} : { bias: of(op.bias) };
   if (op.kind === 'conv2d') {
     return { ...op, image: of(op.image), filter: of(op.filter), out: of(op.out), ...bias };
@@ -275,6 +276,7 @@ function record(
   }
   if (op.kind === 'view') return [tape.view(tensor(op.a), op, op.shape)];
   if (op.kind === 'viewGradient') return [tape.viewGradient(tensor(op.gradient), op, op.shape)];
+  if (op.kind === 'pool2d') return [tape.pool2d(tensor(op.image), op)];
   const bias = op.bias === undefined ? undefined : tensor(op.bias);
   if (op.kind === 'conv2d') {
     const { size, stride, padding, activation } = op;

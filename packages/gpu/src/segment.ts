@@ -1,4 +1,4 @@
-import type { DType, Expression, Op, Shape, ValueId, ViewOp } from './contract.js';
+import type { DType, Expression, Op, Pooling, Shape, ValueId, ViewOp } from './contract.js';
 import { dropoutRate } from './dropout.js';
 import { GpuError } from './errors.js';
 import { expression, readsRows } from './expression.js';
@@ -24,7 +24,7 @@ import type { View } from './view.js';
 /** Operations that a segment may contain: those that treat every row of the batch alike. */
 export type SegmentOp =
   | Extract<Op, { kind: 'matmul' | 'conv2d' | 'map' | 'gather' | 'attention' }>
-  | Extract<Op, { kind: 'normalize' | 'softmax' | 'reduce' | 'concat' }>
+  | Extract<Op, { kind: 'normalize' | 'softmax' | 'reduce' | 'concat' | 'pool2d' }>
   | (Extract<Op, { kind: 'cast' }> & {
     /** Of the result. */
     readonly dtype: DType;
@@ -94,6 +94,7 @@ export interface SegmentBuilder {
   dropout(a: Tensor, rate: number): Tensor;
   /** As those of a tape; views.ts and convolution.ts record with them. */
   conv2d(image: Tensor, filter: Tensor, options: WindowProductOptions): Tensor;
+  pool2d(image: Tensor, pooling: Pooling): Tensor;
   view(a: Tensor, view: View, shape?: Shape, of?: ViewOf): Tensor;
   concat(a: Tensor, b: Tensor, axis: number): Tensor;
   viewGradient(gradient: Tensor, view: View, shape: Shape): Tensor;
@@ -153,6 +154,7 @@ export function recordSegment(recording: SegmentRecording): Segment {
       return out;
     },
     conv2d: (image, filter, options) => tape.conv2d(image, filter, options),
+    pool2d: (image, pooling) => tape.pool2d(image, pooling),
     view(a, view, shape, of) {
       if (of !== 'all') return tape.view(a, view, shape);
       const message = 'a view along axis 0, which is the batch of a segment';
@@ -222,6 +224,7 @@ function segmentOp(
     const isRow = shapeOf(read).length < 2 && !fixed.has(read);
     return isRow ? refuse(op.kind, 'the batch as a row') : op;
   }
+  if (op.kind === 'pool2d') return op;
   if (op.kind === 'concat') {
     const isOfBatch = !fixed.has(op.a) || !fixed.has(op.b);
     return isOfBatch && op.axis === 0 ? refuse(op.kind, 'along axis 0, which is the batch') : op;

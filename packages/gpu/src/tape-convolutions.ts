@@ -1,5 +1,5 @@
 import { checkArgument } from './argument-check.js';
-import type { Shape, Windows } from './contract.js';
+import type { Pooling, Shape, Windows } from './contract.js';
 import { checkDtype, checkOptions, mismatch } from './operand-check.js';
 import type { ProgramBuilder } from './program-builder.js';
 import { checkShards } from './reduction-tree.js';
@@ -7,10 +7,12 @@ import { checkShape } from './shape.js';
 import type { TapeValues } from './tape-values.js';
 import type { ShardOptions, Tape, Tensor, WindowProductOptions } from './tensor.js';
 import type { WindowCounts } from './windows.js';
-import { countWindows, windowFields } from './windows.js';
+import { countWindows, pooledShape, windowFields } from './windows.js';
 
-/** How a tape records convolutions and their gradients. */
-export class TapeConvolutions implements Pick<Tape, 'conv2d' | 'conv2dGradient' | 'shardConv2d'> {
+type OfWindows = 'conv2d' | 'conv2dGradient' | 'shardConv2d' | 'pool2d' | 'pool2dGradient';
+
+/** How a tape records convolutions, pooling and their gradients. */
+export class TapeConvolutions implements Pick<Tape, OfWindows> {
   readonly #builder: ProgramBuilder;
   readonly #values: TapeValues;
 
@@ -64,6 +66,30 @@ export class TapeConvolutions implements Pick<Tape, 'conv2d' | 'conv2dGradient' 
     const ids = { image: image.id, gradient: gradient.id, out: out.id };
     this.#builder.push({ kind: what, ...ids, edges: [...edges], sum, ...windowFields(windows) });
     return out;
+  }
+
+  pool2d(image: Tensor, pooling: Pooling): Tensor {
+    const out = this.#values.result(this.#pooled('pool2d', image, pooling));
+    const fields = { image: image.id, out: out.id, how: pooling.how };
+    this.#builder.push({ kind: 'pool2d', ...fields, ...windowFields(pooling) });
+    return out;
+  }
+
+  pool2dGradient(gradient: Tensor, image: Tensor, pooling: Pooling): Tensor {
+    const kind = 'pool2dGradient';
+    this.#values.expect(`${kind}: gradient`, gradient, this.#pooled(kind, image, pooling));
+    const out = this.#values.result(image.shape);
+    const { how } = pooling;
+    const ids = { gradient: gradient.id, ...(how === 'max' && { image: image.id }), out: out.id };
+    this.#builder.push({ kind, ...ids, how, ...windowFields(pooling) });
+    return out;
+  }
+
+  #pooled(what: string, image: Tensor, pooling: Pooling): Shape {
+    checkArgument(`${what}: pooling`, pooling, 'an object');
+    const { shape, dtype } = this.#values.own(`${what}: image`, image);
+    checkDtype(`${what}: image`, dtype, 'f32');
+    return pooledShape(what, pooling, shape);
   }
 
   #windowsOf(what: string, image: Tensor, windows: Windows): WindowCounts {

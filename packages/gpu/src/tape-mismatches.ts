@@ -6,9 +6,9 @@ import type { Tape, Tensor } from './tensor.js';
 
 const OPERATIONS = [
   'add', 'argmax', 'attention', 'attentionGradient', 'batchMatmul', 'concat', 'conv2d',
-  'conv2dGradient', 'gather', 'map', 'matmul', 'normalize', 'normalizeGradient', 'pack', 'reduce',
-  'shardConv2d', 'shardMatmul', 'shardScatter', 'softmax', 'softmaxCrossEntropy',
-  'softmaxGradient', 'uniform', 'viewGradient',
+  'conv2dGradient', 'gather', 'map', 'matmul', 'normalize', 'normalizeGradient', 'pack', 'pool2d',
+  'pool2dGradient', 'reduce', 'shardConv2d', 'shardMatmul', 'shardScatter', 'softmax',
+  'softmaxCrossEntropy', 'softmaxGradient', 'uniform', 'viewGradient',
 ] as const satisfies readonly (keyof Tape)[];
 
 /** Makes every mismatch of shapes or dtypes in an operation of the tape name all its operands. */

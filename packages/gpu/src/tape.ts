@@ -49,6 +49,9 @@ class RecordingTape implements Tape {
   readonly conv2dGradient: Tape['conv2dGradient'] = (...of) =>
     this.#convolutions.conv2dGradient(...of);
   readonly shardConv2d: Tape['shardConv2d'] = (...of) => this.#convolutions.shardConv2d(...of);
+  readonly pool2d: Tape['pool2d'] = (...of) => this.#convolutions.pool2d(...of);
+  readonly pool2dGradient: Tape['pool2dGradient'] = (...of) =>
+    this.#convolutions.pool2dGradient(...of);
   readonly #attentions = new TapeAttentions(this, this.#builder, this.#values);
   readonly attention: Tape['attention'] = (...of) => this.#attentions.attention(...of);
   readonly attentionGradient: Tape['attentionGradient'] = (...of) =>

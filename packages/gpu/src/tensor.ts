@@ -1,4 +1,4 @@
-import type { DType, Expression, Program, Shape, ValueId, Windows } from './contract.js';
+import type { DType, Expression, Pooling, Program, Shape, ValueId, Windows } from './contract.js';
 import type { OperationDefinition } from './operation.js';
 import type { View } from './view.js';
 
@@ -180,6 +180,10 @@ export interface Tape {
   /** The gradients of `conv2d` by its image of (B, …shape), and by its filter for each shard. */
   conv2dGradient(gradient: Tensor, filter: Tensor, windows: Windows, shape: Shape): Tensor;
   shardConv2d(image: Tensor, gradient: Tensor, windows: Windows, options: ShardOptions): Tensor;
+  /** Each window and channel of images (B,H,W,C) as one number; convolution.ts has more. */
+  pool2d(image: Tensor, pooling: Pooling): Tensor;
+  /** Its gradient by the image, of which an average needs the shape alone. */
+  pool2dGradient(gradient: Tensor, image: Tensor, pooling: Pooling): Tensor;
   /**
    * Elements of each a[b] of (B,…) in another order, as (B, …shape), or elements of all of `a` as
    * `shape`; views.ts names the usual ones. `shape` has as many elements as the view, whose sizes

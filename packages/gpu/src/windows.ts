@@ -1,5 +1,7 @@
 import { checkArgument } from './argument-check.js';
-import type { Shape, Windows } from './contract.js';
+import type { Pooling, Shape, Windows } from './contract.js';
+import { GpuError } from './errors.js';
+import { mismatch } from './operand-check.js';
 import { formatShape, MAX_ELEMENTS } from './shape.js';
 
 /** The windows of images (B,H,W,C). */
@@ -40,6 +42,21 @@ export function countWindows(
     fail(`${count} windows of ${depth} numbers, the limit of both is ${MAX_ELEMENTS}`);
   }
   return { shape: [batch, rows, columns], depth };
+}
+
+/** (B,H',W',C). @throws GpuError GPU_SHAPE_MISMATCH, GPU_PROGRAM_INVALID, which name `what`. */
+export function pooledShape(what: string, pooling: Pooling, images: Shape): Shape {
+  const { how, size, padding } = pooling;
+  if (how !== 'max' && how !== 'average') {
+    const message = `${what}: how is ${String(how)}, known are max and average`;
+    throw new GpuError('GPU_PROGRAM_INVALID', message);
+  }
+  const { shape } = countWindows(pooling, images, (message) => mismatch(`${what}: ${message}`));
+  if (padding[0] >= size[0] || padding[1] >= size[1]) {
+    mismatch(`${what}: padding ${formatShape(padding)} is not below the window's size ` +
+      formatShape(size));
+  }
+  return [...shape, ...images.slice(3)];
 }
 
 /** A copy without fields of others. */

@@ -1,5 +1,6 @@
 import type { AttentionOp } from './attention.js';
 import type { ConvolutionOp } from './convolution.js';
+import type { PoolOp } from './pool.js';
 import type { ViewOp } from './view.js';
 
 /** What a program is: values and operations as plain data (KERNELS-K3). */
@@ -287,6 +288,7 @@ export type Op =
     }
   | AttentionOp
   | ConvolutionOp
+  | PoolOp
   | ViewOp
   /** out = a and then b along an axis; their other axes are alike. */
   | {

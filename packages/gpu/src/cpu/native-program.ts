@@ -1,4 +1,6 @@
-import type { AttentionFields, ConvolutionOp, DType, Op, Program, ValueId } from '../contract.js';
+import type {
+  AttentionFields, ConvolutionOp, DType, Op, PoolOp, Program, ValueId,
+} from '../contract.js';
 import { GpuError } from '../errors.js';
 import { readsRows } from '../expression.js';
 import type { ResidualProduct } from '../operands.js';
@@ -40,7 +42,7 @@ interface NativeFormat {
 /** The numbers of the format. native-program.test.ts compares them with program.h. */
 export const NATIVE_FORMAT: NativeFormat = Object.freeze({
   magic: 0x47505247,
-  version: 16,
+  version: 17,
   headerWords: 8,
   valueWords: 16,
   maxRank: 8,
@@ -80,6 +82,8 @@ export const NATIVE_FORMAT: NativeFormat = Object.freeze({
     shardConv2d: 26,
     concat: 27,
     reduceColumns: 28,
+    pool2d: 29,
+    pool2dGradient: 30,
   }),
   functions: Object.freeze({
     copy: 1,
@@ -228,7 +232,9 @@ function fieldsOf(program: Program, op: Op, usesAmx: boolean): readonly number[]
     case 'conv2d':
     case 'conv2dGradient':
     case 'shardConv2d':
-      return convolutionFields(op);
+    case 'pool2d':
+    case 'pool2dGradient':
+      return imageFields(op);
     case 'view':
       return [op.a, op.out, ...viewFields(op)];
     case 'viewGradient':
@@ -238,9 +244,7 @@ function fieldsOf(program: Program, op: Op, usesAmx: boolean): readonly number[]
     case 'uniform':
       return [op.draws, op.out, op.seed | 0, Math.floor(op.seed / 2 ** 32) | 0, op.stream | 0];
     case 'sgd':
-      return [
-        op.parameter, op.gradient, op.velocity, op.hyper, op.nextParameter, op.nextVelocity,
-      ];
+      return [op.parameter, op.gradient, op.velocity, op.hyper, op.nextParameter, op.nextVelocity];
     case 'adamw':
       return [
         op.parameter, op.gradient, op.first, op.second, op.hyper,
@@ -286,7 +290,7 @@ function headFields({ heads, causal, factor }: AttentionFields): readonly number
   return [heads, Number(causal), f32Bits(factor)];
 }
 
-function convolutionFields(op: ConvolutionOp): readonly number[] {
+function imageFields(op: ConvolutionOp | PoolOp): readonly number[] {
   const windows = [...op.size, ...op.stride, ...op.padding];
   switch (op.kind) {
     case 'conv2d': {
@@ -295,6 +299,10 @@ function convolutionFields(op: ConvolutionOp): readonly number[] {
     }
     case 'conv2dGradient':
       return [op.gradient, op.filter, op.out, 0, ...windows];
+    case 'pool2d':
+      return [op.image, op.out, Number(op.how === 'max'), ...windows];
+    case 'pool2dGradient':
+      return [op.gradient, op.image ?? NONE, op.out, Number(op.how === 'max'), ...windows];
     case 'shardConv2d': {
       const ids = [op.image, op.gradient, op.out];
       return [...ids, Number(op.sum), ...windows, op.edges.length, ...op.edges];

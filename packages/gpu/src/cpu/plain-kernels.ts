@@ -1,7 +1,8 @@
-import type { Op, Program } from '../contract.js';
+import type { Op, PoolOp, Program } from '../contract.js';
 import type { AttendedRows, AttentionInputs, AttentionSize } from './plain-attention.js';
 import { attend, attendGradient } from './plain-attention.js';
 import { mapStep } from './plain-map.js';
+import { poolStep } from './plain-pool.js';
 import type { Epilogue, ProductSize, Strided } from './plain-product.js';
 import { product } from './plain-product.js';
 import type { AdamwVectors, SgdVectors } from './plain-update.js';
@@ -16,6 +17,8 @@ export interface PlainKernels {
   product(largest: ProductSize, count?: number): Product;
   /** Runs a map on views by value id. */
   map(program: Program, op: Op & { kind: 'map' }): (views: readonly Float32Array[]) => void;
+  /** The same of a pooling or its gradient. @throws as `product` */
+  pool(program: Program, op: PoolOp): (views: readonly Float32Array[]) => void;
   /**
    * Memory for so many numbers each, for factors and results of products of at most this size.
    * Operations share it: what it holds is lost when the next one runs.
@@ -57,6 +60,7 @@ export type AttentionGradient = (rows: AttendedRows, out: Float32Array) => void;
 export const plainKernels: PlainKernels = Object.freeze({
   product: () => product,
   map: mapStep,
+  pool: poolStep,
   memory: (lengths: readonly number[]) => {
     const memory = lengths.map((length) => new Float32Array(length));
     return () => memory;

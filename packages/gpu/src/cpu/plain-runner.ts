@@ -1,6 +1,4 @@
-import type {
-  AttentionOp, ConvolutionOp, DType, Op, Program, Shape, ValueId, ViewOp,
-} from '../contract.js';
+import type { AttentionOp, DType, Op, Program, Shape, ValueId, ViewOp } from '../contract.js';
 import { GpuError } from '../errors.js';
 import { isIdle } from '../idle-op.js';
 import { rowMapOf } from '../row-maps.js';
@@ -100,10 +98,8 @@ class StepBuilder {
         return this.#shardMatmul(op);
       case 'shardColumnSum':
         return this.#shardColumnSum(op);
-      case 'map': {
-        const map = this.#kernels.map(this.#program, op);
-        return ({ f32 }) => map(f32);
-      }
+      case 'map':
+        return onF32(this.#kernels.map(this.#program, op));
       case 'softmaxCrossEntropy':
         return this.#softmaxCrossEntropy(op);
       case 'argmax': {
@@ -127,7 +123,10 @@ class StepBuilder {
       case 'conv2d':
       case 'conv2dGradient':
       case 'shardConv2d':
-        return this.#convolution(op);
+        return onF32(convolutionStep(this.#program, op, this.#kernels));
+      case 'pool2d':
+      case 'pool2dGradient':
+        return onF32(this.#kernels.pool(this.#program, op));
       case 'view':
       case 'viewGradient':
         return this.#view(op);
@@ -168,11 +167,6 @@ class StepBuilder {
       const bias = op.bias === undefined ? undefined : at(f32, op.bias);
       product(a, b, at(f32, op.out), 0, size, { bias, relu: rectified });
     };
-  }
-
-  #convolution(op: ConvolutionOp): Step {
-    const convolve = convolutionStep(this.#program, op, this.#kernels);
-    return ({ f32 }) => convolve(f32);
   }
 
   #batchMatmul(op: Op & { kind: 'batchMatmul' }): Step {
@@ -225,8 +219,7 @@ class StepBuilder {
   }
 
   #rows(op: RowOp): Step {
-    const run = rowMapStep(this.#kernels, rowMapOf(op, (id) => this.#matrix(id)));
-    return ({ f32 }) => run(f32);
+    return onF32(rowMapStep(this.#kernels, rowMapOf(op, (id) => this.#matrix(id))));
   }
 
   #columns({ a, out, how }: Op & { kind: 'reduce' }): Step {
@@ -374,6 +367,10 @@ class StepBuilder {
   #count(id: ValueId): number {
     return elementCount(this.#program.values[id]?.shape ?? [0]);
   }
+}
+
+function onF32(run: (views: readonly Float32Array[]) => void): Step {
+  return ({ f32 }) => run(f32);
 }
 
 function at<T>(views: readonly T[], id: ValueId): T {

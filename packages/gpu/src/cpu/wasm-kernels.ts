@@ -1,12 +1,14 @@
 import type { ArenaMemory, HostArena } from '@ganglion/memory/contract';
-import type { Expression, Op, Program } from '../contract.js';
+import type { Expression, Op, PoolOp, Program } from '../contract.js';
 import { element, expression } from '../expression.js';
 import { shapeOfMap } from '../map-shape.js';
+import { poolSize } from '../pool-size.js';
 import { elementCount } from '../shape.js';
 import { attentionScratchBytes, emitsAttention } from '../wasm/attention-functions.js';
 import { canRun, LinkedModule } from '../wasm/linked-module.js';
 import { mapFunction } from '../wasm/map-function.js';
 import type { WasmFunction } from '../wasm/module.js';
+import { POOL_SCRATCH_BYTES, poolFunction } from '../wasm/pool-function.js';
 import { productFunctions, SCRATCH_BYTES } from '../wasm/product-functions.js';
 import type { MapLoop } from './map-loop.js';
 import { loopOfMap, mapLoop } from './map-loop.js';
@@ -15,6 +17,7 @@ import type { AttentionSize } from './plain-attention.js';
 import type { Attention, AttentionGradient, PlainKernels, Product } from './plain-kernels.js';
 import { addTo, plainKernels } from './plain-kernels.js';
 import { rowOutsOf } from './plain-map.js';
+import { poolValues, poolWindows } from './plain-pool.js';
 import type { Epilogue, ProductSize, Strided } from './plain-product.js';
 import { finish, NO_EPILOGUE } from './plain-product.js';
 import { bitCount } from './plain-shards.js';
@@ -39,8 +42,10 @@ const WORK_MIN = Object.freeze({
   attention: 2 ** 16,
   /** Elements of all launches, with the one that is due: a map is compiled once. */
   map: 2 ** 16,
+  /** Numbers of all windows. */
+  pool: 2 ** 14,
 });
-const ANY_WORK: typeof WORK_MIN = Object.freeze({ product: 0, attention: 0, map: 0 });
+const ANY_WORK: typeof WORK_MIN = Object.freeze({ product: 0, attention: 0, map: 0, pool: 0 });
 /** Of a batch; smaller products do not pay for their calls, however many they are. */
 const PRODUCTS_COUNTED = 16;
 /** To begin a row takes TypeScript about as long as so many elements. */
@@ -121,6 +126,26 @@ export class WasmKernels implements PlainKernels {
     return (views) => {
       // In range: validated.
       if (!map.run(ids.map((id) => views[id] as Float32Array))) plain(views);
+    };
+  }
+
+  pool(program: Program, op: PoolOp): (views: readonly Float32Array[]) => void {
+    const plain = plainKernels.pool(program, op);
+    const size = poolSize(program, op);
+    const work = size.batch * size.rows * size.columns * size.channels * size.area;
+    if (work < this.#workMin.pool) return plain;
+    this.#scratch.reserve(POOL_SCRATCH_BYTES);
+    const module = new LinkedModule(() => [poolFunction(size)]);
+    return (views) => {
+      const { image, gradient, out } = poolValues(op, views);
+      const shared = this.#sharedBy([image, gradient, out]);
+      if (shared === undefined) return plain(views);
+      const run = module.functionOn(shared.memory);
+      const [from, to, pooled] = [image.byteOffset, out.byteOffset, gradient.byteOffset];
+      poolWindows(size, out, (first, rows, columns, skipped, result) => run(
+        from + first * FLOAT_BYTES, to + first * FLOAT_BYTES, pooled + result * FLOAT_BYTES,
+        rows, columns, skipped, shared.scratch,
+      ));
     };
   }
 

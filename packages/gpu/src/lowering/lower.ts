@@ -9,6 +9,7 @@ import {
 import { lowerArgmax, lowerCrossEntropy, lowerScatter } from './labels.js';
 import { lowerMap } from './maps.js';
 import { lowerConcat, lowerGather, lowerPack, lowerView } from './moves.js';
+import { lowerPool, lowerPoolGradient } from './pools.js';
 import { lowerBatchMatmul, lowerMatmul, lowerShardMatmul } from './products.js';
 import { lowerRows } from './rows.js';
 import { lowerColumnSum } from './shards.js';
@@ -43,6 +44,8 @@ const LOWERED: Readonly<Record<Op['kind'], Lower>> = Object.freeze({
   conv2d: lowerConvolution,
   conv2dGradient: lowerImageGradient,
   shardConv2d: lowerFilterGradient,
+  pool2d: lowerPool,
+  pool2dGradient: lowerPoolGradient,
   view: lowerView,
   viewGradient: lowerViewGradient,
   concat: lowerConcat,

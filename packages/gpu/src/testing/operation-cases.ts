@@ -6,6 +6,7 @@ import { convolutionCases } from './convolution-cases.js';
 import { numberCases } from './number-cases.js';
 import { mapCases } from './map-cases.js';
 import { addOp, input, output, single, value } from './operations.js';
+import { poolCases } from './pool-cases.js';
 import { tileCases } from './tile-cases.js';
 import { transformerCases } from './transformer-cases.js';
 import { viewCases } from './view-cases.js';
@@ -331,4 +332,5 @@ export const operationCases: readonly OperationCase[] = Object.freeze([
   ...brokenCases,
   ...bf16Cases,
   ...tileCases,
+  ...poolCases,
 ]);

@@ -148,6 +148,10 @@ const SHAPES: readonly RefusedProgram[] = [
     { kind: 'shardConv2d', image: 0, gradient: 1, out: 2, edges: [0, 6], sum: false, ...WINDOWS },
     f32('input', 2, 4, 3, 1), f32('input', 2, 3, 2, 5), f32('output', 1, 4, 5),
   )),
+  misshapen('a pooling of other channels', /\(pool2d\): out is \(2, 3, 2, 5\)/, second(
+    { kind: 'pool2d', image: 0, out: 1, how: 'max', ...WINDOWS },
+    f32('input', 2, 4, 3, 1), f32('output', 2, 3, 2, 5),
+  )),
   misshapen('a view past the end', /operation 1 \(view\): elements 1 to 6 of 6/, second(
     { kind: 'view', a: 0, out: 1, offset: 1, sizes: [6], strides: [1] },
     f32('input', 2, 6), f32('output', 2, 6),

@@ -116,6 +116,19 @@ const orders: readonly Case[] = [
     values: [input(1, K, 1), output(1, 1)],
     sum: laneSum,
   }),
+  ordered('NUMERICS-N2: pool2d has the 16-lane order', {
+    op: { kind: 'pool2d', image: 0, how: 'average', ...POINT, size: [32, 8], out: 1 },
+    values: [input(1, 32, 8, 1), output(1, 1, 1, 1)],
+    sum: (terms) => laneSum(terms) / 256,
+  }),
+  ordered('NUMERICS-N1: pool2dGradient adds in ascending order', {
+    op: {
+      kind: 'pool2dGradient', gradient: 0, out: 1, how: 'average',
+      size: [16, 16], stride: [1, 1], padding: [15, 15],
+    },
+    values: [input(1, 16, 16, 1), output(1, 1, 1, 1)],
+    sum: (terms) => chain(terms) / 256,
+  }),
   ordered('NUMERICS-N2: rowSum has the 16-lane order', {
     op: { kind: 'map', expression: ROW_SUM, inputs: [0], outs: [1] },
     values: [input(1, K), output(1, 1)],

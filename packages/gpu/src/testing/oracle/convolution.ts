@@ -1,4 +1,4 @@
-import type { ConvolutionOp, Program, ValueId } from '../../contract.js';
+import type { ConvolutionOp, Program, ValueId, Windows } from '../../contract.js';
 import type { Read } from './values.js';
 import { at, countOf, shapeOf, shardOf } from './values.js';
 
@@ -15,9 +15,9 @@ interface Met {
   readonly number: number;
 }
 
-function eachMet(
+export function eachMet(
   program: Program,
-  { size, stride, padding }: ConvolutionOp,
+  { size, stride, padding }: Windows,
   [images, products]: readonly [ValueId, ValueId],
   visit: (met: Met) => void,
 ): void {

@@ -3,6 +3,7 @@ import type { Op, Program, ValueId } from '../../contract.js';
 import { cast } from './cast.js';
 import { conv2d, conv2dGradient, shardConv2d } from './convolution.js';
 import { map } from './map.js';
+import { pool2d, pool2dGradient } from './pool.js';
 import {
   attention, attentionGradient, gather, normalize, normalizeGradient, shardScatter,
 } from './transformer.js';
@@ -85,6 +86,10 @@ function evaluate(program: Program, op: Op, read: Read): [ValueId, Float64Array]
       return [[op.out, conv2dGradient(program, op, read)]];
     case 'shardConv2d':
       return [[op.out, shardConv2d(program, op, read)]];
+    case 'pool2d':
+      return [[op.out, pool2d(program, op, read)]];
+    case 'pool2dGradient':
+      return [[op.out, pool2dGradient(program, op, read)]];
     case 'view':
       return [[op.out, view(program, op, read)]];
     case 'viewGradient':

@@ -50,6 +50,7 @@ export function programsOf(n: number): Readonly<Record<OpKind, Program>> {
     ...rowsOf(n),
     ...attentionsOf(n),
     ...convolutionsOf(n),
+    ...poolsOf(n),
     map: one({ kind: 'map', expression: GELU, inputs: [0], outs: [1] }, whole, result),
     sgd: one(
       {
@@ -147,6 +148,21 @@ function attentionsOf(n: number): Programs<'attention' | 'attentionGradient'> {
       { kind: 'attentionGradient', gradient: 0, qkv: 1, output: 2, logSum: 3, out: 4, ...fields },
       given(2, tokens, wide), qkv, given(2, tokens, wide), given(...sums),
       found(2, tokens, 3 * wide),
+    ),
+  };
+}
+
+function poolsOf(n: number): Programs<'pool2d' | 'pool2dGradient'> {
+  const images = [IMAGES, SIDE, SIDE, n / 16] as const;
+  const pooling = { how: 'max', size: [3, 3], stride: [1, 1], padding: [1, 1] } as const;
+  return {
+    pool2d: one(
+      { kind: 'pool2d', image: 0, out: 1, ...pooling },
+      given(...images), found(...images),
+    ),
+    pool2dGradient: one(
+      { kind: 'pool2dGradient', gradient: 0, image: 1, out: 2, ...pooling },
+      given(...images), given(...images), found(...images),
     ),
   };
 }

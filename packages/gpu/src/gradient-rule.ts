@@ -2,6 +2,7 @@ import type { DType, Op, Shape, ValueId } from './contract.js';
 import type { DerivativeRead } from './derivative.js';
 import { derive } from './derivative.js';
 import { readsRows, rowNumbers } from './expression.js';
+import { sliceOf } from './gradient-sums.js';
 import { mapShape } from './map-shape.js';
 import { AS_LARGE, COPY, DIVIDE, RELU_GRADIENT, ROW_SUM } from './named-expressions.js';
 import type { RuleContext } from './rule-operands.js';
@@ -200,6 +201,8 @@ export class Rule {
     const { shape } = tensorOf(op.a);
     this.#of.refuseSamplesOf(shape);
     const [rows = 1, ...whole] = this.#of.isRepeated ? this.#of.rowsShape(shape) : shape;
+    const taken = sliceOf(op, elementCount(whole));
+    if (taken !== undefined) return this.#of.toRows(op.a, () => upstream, taken);
     this.#of.toRows(op.a, () =>
       tape.viewGradient(this.#of.part(upstream, [rows, ...op.sizes]), op, whole));
   }

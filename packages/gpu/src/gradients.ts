@@ -3,6 +3,8 @@ import type { Defined } from './defined-gradient.js';
 import { undoDefined } from './defined-gradient.js';
 import { GpuError } from './errors.js';
 import { Rule } from './gradient-rule.js';
+import type { Slice } from './gradient-sums.js';
+import { amongZeros, GradientSums, inShape } from './gradient-sums.js';
 import type { Checkpoint, Group } from './groups.js';
 import { definedAt, definedIn, spanAt } from './groups.js';
 import { COPY, ONE } from './named-expressions.js';
@@ -13,7 +15,7 @@ import { additionsWithin, checkShards, nodeKey } from './reduction-tree.js';
 import type { Flow, RuleContext } from './rule-operands.js';
 import { notSupported } from './rule-operands.js';
 import { areSamplesApart, checkEdges } from './samples.js';
-import { elementCount, formatShape, sameShape } from './shape.js';
+import { elementCount, formatShape } from './shape.js';
 import type { GradientRequest, Tape, Tensor } from './tensor.js';
 
 /**
@@ -22,7 +24,9 @@ import type { GradientRequest, Tape, Tensor } from './tensor.js';
  * GRADIENTS-1: a sum over the batch appears only in gradients of values without the batch, and only
  *   as an operation with shard edges (NUMERICS-N3).
  * GRADIENTS-2: where a value is read more than once, its gradients are added in the order in which
- *   the reading operations are undone, the last recorded first.
+ *   the reading operations are undone, the last recorded first. Slices along one axis that come
+ *   in a row count as one reader, until together they are as large as the value: theirs are added
+ *   first, by halves in the order of their beginnings.
  * GRADIENTS-3: the first axis of a value is the batch if it is computed of an input that is not
  *   asked for and has an axis. Its gradient has its shape. Every other value depends on parameters
  *   alone, and has a gradient for each shard, (S, …shape).
@@ -75,8 +79,7 @@ interface Walk extends RuleContext {
   /** Computed values whose first axis is the batch. */
   readonly ofBatch: Set<ValueId>;
   readonly active: Set<ValueId>;
-  /** Gradients that have flowed, by value. */
-  readonly found: Map<ValueId, Tensor>;
+  readonly found: GradientSums;
   /** Index of the operation that writes a value. */
   readonly writers: Map<ValueId, number>;
 }
@@ -89,14 +92,17 @@ function walkOf(
   const { tensorOf, partOf, isInput } = recorded;
   const shards = given.edges.length - 1;
   const ofBatch = new Set<ValueId>();
-  const found = new Map<ValueId, Tensor>();
   const isOfBatch = (id: ValueId): boolean => {
     const whole = partOf(id)?.of ?? id;
     const isGiven = isInput(whole) && !parameters.has(whole) && tensorOf(whole).shape.length > 0;
     return isGiven || ofBatch.has(whole);
   };
+  const found = new GradientSums(given.tape, (id): Shape => {
+    const { shape } = tensorOf(id);
+    return isOfBatch(id) || given.summed.has(id) ? shape : [shards, ...shape];
+  });
   const context = { ...given, tensorOf, isOfBatch, active: new Set(parameters), shards };
-  const flow: Flow = (id, gradient) => { flowInto(walk, id, gradient); };
+  const flow: Flow = (id, gradient, slice) => { flowInto(walk, id, gradient, slice); };
   const walk: Walk = { ...context, flow, recorded, ofBatch, found, writers: new Map() };
   return walk;
 }
@@ -128,18 +134,12 @@ function start(walk: Walk, value: Tensor, isAsked: boolean): void {
 }
 
 /** Adds what flows to a value, or to what it is a part of, to what was found for it. */
-function flowInto(walk: Walk, id: ValueId, gradient: Tensor): void {
-  const { tape, recorded, found, edges, shards, summed, isOfBatch } = walk;
+function flowInto(walk: Walk, id: ValueId, gradient: Tensor, slice?: Slice): void {
+  const { tape, recorded, found, edges, shards, isOfBatch } = walk;
   const { partOf, tensorOf } = recorded;
   const { shape } = tensorOf(id);
   const part = partOf(id);
-  if (part === undefined) {
-    const needed = isOfBatch(id) ? shape : [shards, ...shape];
-    const own = summed.has(id) ? gradient : inShape(tape, gradient, needed);
-    const earlier = found.get(id);
-    found.set(id, earlier === undefined ? own : tape.add(earlier, own));
-    return;
-  }
+  if (part === undefined) return found.add(id, gradient, slice);
   const { shape: whole } = tensorOf(part.of);
   const [count, all] = [elementCount(shape), elementCount(whole)];
   const isApart = count === all && areSamplesApart(whole, shape, edges);
@@ -147,18 +147,15 @@ function flowInto(walk: Walk, id: ValueId, gradient: Tensor): void {
     const what = `${formatShape(shape)} of a batch ${formatShape(whole)}`;
     notSupported('part', `${what} over several shards`);
   }
-  if (count === all) {
-    flowInto(walk, part.of, gradient);
-    return;
-  }
+  if (count === all) return found.add(part.of, gradient, slice);
   // The others have the gradient 0.
-  const rows = tape.part(gradient, 0, [isOfBatch(id) ? 1 : shards, count]);
-  const view = { offset: part.offset, sizes: [count], strides: [1] };
-  flowInto(walk, part.of, tape.viewGradient(rows, view, [all]));
-}
-
-function inShape(tape: Tape, a: Tensor, shape: Shape): Tensor {
-  return sameShape(a.shape, shape) ? a : tape.part(a, 0, shape);
+  if (count === 0) {
+    const rows = tape.part(gradient, 0, [isOfBatch(id) ? 1 : shards, 0]);
+    const nothing = { offset: 0, sizes: [0], strides: [1] };
+    return found.add(part.of, tape.viewGradient(rows, nothing, [all]));
+  }
+  const own = slice === undefined ? gradient : amongZeros(tape, { ...slice, gradient });
+  found.add(part.of, own, { line: all, from: part.offset, to: part.offset + count });
 }
 
 /** What was found for a parameter, as it was asked for. */
@@ -258,7 +255,7 @@ function withoutCaptures(group: Defined, { recorded, active }: Walk): Defined {
 function checkInside(
   { name, result, from, to }: Group,
   ops: readonly Op[],
-  found: ReadonlyMap<ValueId, Tensor>,
+  found: GradientSums,
 ): void {
   const inside = ops.slice(from, to).flatMap((op) => operandsOf(op).writes);
   if (!inside.some((id) => id !== result.id && found.has(id))) return;

@@ -1,5 +1,6 @@
 import type { Op, Shape, ValueId } from './contract.js';
 import { GpuError } from './errors.js';
+import type { Slice } from './gradient-sums.js';
 import { COPY, MULTIPLY } from './named-expressions.js';
 import { operandsOf } from './operands.js';
 import { areSamplesApart, isOfSamples, rowEdges } from './samples.js';
@@ -14,8 +15,8 @@ import type { Tape, Tensor } from './tensor.js';
  *   numbers, one for each shard; so one rule does for both.
  */
 
-/** Gradients of one operation's operands by id; what is absent needs none. */
-export type Flow = (id: ValueId, gradient: Tensor) => void;
+/** Gradients of one operation's operands by id, or of slices of them; what is absent needs none. */
+export type Flow = (id: ValueId, gradient: Tensor, slice?: Slice) => void;
 
 /** Operations on each row of the last axis, to which a vector is one row. */
 const OF_ROWS: ReadonlySet<Op['kind']> = new Set<Op['kind']>([
@@ -111,13 +112,13 @@ export class RuleOperands {
   }
 
   /** Flows to an operand whose rows are those of the result. */
-  toRows(id: ValueId, gradient: () => Tensor): void {
+  toRows(id: ValueId, gradient: () => Tensor, slice?: Slice): void {
     const { active, isOfBatch, flow } = this.#context;
     if (!active.has(id)) return;
     if (!isOfBatch(id) && this.isOfBatch) {
       this.refuseShards('a parameter in the place of a batch');
     }
-    flow(id, gradient());
+    flow(id, gradient(), slice);
   }
 
   /** Where what was read as `from` is samples again in the result. */

@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest';
+import type { Program, Shape } from './contract.js';
+import { cpuTemporaryBytes } from './cpu/cpu.js';
+import { sliceOf } from './gradient-sums.js';
+import { MULTIPLY } from './named-expressions.js';
+import { operandsOf } from './operands.js';
+import { elementCount } from './shape.js';
+import { createTape } from './tape.js';
+import type { Tape, Tensor } from './tensor.js';
+import { Draws } from './testing/draws.js';
+import { runOracle } from './testing/index.js';
+import { slice } from './views.js';
+
+const STEPS = 256;
+const SEQUENCE = [2, STEPS, 16];
+
+type Take = (tape: Tape, x: Tensor, at: number) => Tensor;
+
+function gradientOfSteps(shape: Shape, take: Take): Program {
+  const tape = createTape();
+  const x = tape.input(shape);
+  const sums = Array.from({ length: STEPS }, (_, at) => tape.reduce(take(tape, x, at), 'sum'));
+  for (const gradient of tape.gradients({ losses: sums, of: [x] })) tape.output(gradient);
+  return tape.program();
+}
+
+test.for<[string, Shape, Take]>([
+  ['steps', SEQUENCE, (tape, x, from) => slice(tape, x, { axis: 1, from, to: from + 1 })],
+  ['samples', [STEPS, 8], (tape, x, from) => slice(tape, x, { axis: 0, from, to: from + 1 })],
+  ['columns', [2, 3, STEPS], (tape, x, from) => slice(tape, x, { axis: 2, from, to: from + 1 })],
+  ['parts', [STEPS, 8], (tape, x, at) => tape.part(x, 8 * at, [8])],
+  ['windows that overlap', SEQUENCE, (tape, x, from) =>
+    slice(tape, x, { axis: 1, from, to: Math.min(from + 2, STEPS) })],
+])('the gradients of T %s write far less than T times the tensor', ([, shape, take]) => {
+  const { values, ops } = gradientOfSteps(shape, take);
+  const written = ops.flatMap((op) => operandsOf(op).writes)
+    .reduce((sum, id) => sum + elementCount(values[id]?.shape ?? []), 0);
+  expect(written / elementCount(shape)).toBeLessThan(5 * Math.log2(STEPS));
+});
+
+test('the gradients of all prefixes do not wait in memory together', () => {
+  const program = gradientOfSteps(SEQUENCE, (tape, x, last) =>
+    slice(tape, x, { axis: 1, from: 0, to: last + 1 }));
+  expect(cpuTemporaryBytes(program) / 4 / elementCount(SEQUENCE)).toBeLessThan(STEPS / 8);
+});
+
+test.for([
+  ['all', [3, 4], [4, 1]], ['nothing', [0], [1]], ['some rows', [2, 2], [4, 1]],
+  ['a transpose', [2, 3], [1, 4]], ['copies', [3], [0]],
+] as const)('%s is no slice', ([, sizes, strides]) => {
+  expect(sliceOf({ offset: 0, sizes, strides }, 12)).toBeUndefined();
+});
+
+test('an element of random slices has a gradient of each that has it', () => {
+  const shape = [5, 9, 7];
+  const numbers = Array.from({ length: elementCount(shape) }, (_, index) => index + 1);
+  for (let seed = 1; seed <= 200; seed += 1) {
+    const [draws, tape] = [new Draws(seed), createTape()];
+    const x = tape.input(shape);
+    const taken = Array.from({ length: 1 + draws.below(12) }, () => {
+      const of = draws.below(8) === 0 ? tape.part(x, draws.below(99), [draws.below(4), 9, 7]) : x;
+      const axis = (draws.below(6) === 0 ? draws.below(3) : seed) % 3;
+      const to = draws.below((of.shape[axis] ?? 0) + 1);
+      return tape.output(slice(tape, of, { axis, from: Math.max(to - 1 - draws.below(3), 0), to }));
+    });
+    const losses = taken.flatMap((y) => tape.map(MULTIPLY, [y, y]));
+    const { id } = tape.output(tape.gradients({ losses, of: [x] })[0] as Tensor);
+    const found = runOracle(tape.program(), new Map([[x.id, numbers]]));
+    const read = taken.flatMap((y) => [...found.get(y.id) ?? []]);
+    const expected = numbers.map((own) => 2 * own * read.filter((other) => other === own).length);
+    expect([...found.get(id) ?? []], `seed ${seed}`).toEqual(expected);
+  }
+});

@@ -38,6 +38,12 @@ constexpr uint32_t kHalfLeastNormal = 0x38800000;  // 2^-14
 constexpr uint32_t kHalfOverflow = 0x477ff000;     // rounds to 2^16
 constexpr uint32_t kExponentsApart = (127 - 15) << 23;
 
+// Without a branch, so that loops become vectors: gcc computes no float that may not be needed.
+uint32_t choose(bool condition, uint32_t yes, uint32_t no) {
+  const uint32_t mask = -static_cast<uint32_t>(condition);
+  return (yes & mask) | (no & ~mask);
+}
+
 uint16_t toF16(float x) {
   const uint32_t bits = bitsOf(x);
   const uint32_t sign = bits >> 16 & 0x8000;
@@ -45,20 +51,19 @@ uint16_t toF16(float x) {
   // The sum's last bit is worth 2^-24, as the last of a subnormal f16 is.
   const uint32_t subnormal = bitsOf(floatOf(magnitude) + 0.5f) - bitsOf(0.5f);
   const uint32_t normal = (magnitude - kExponentsApart + 0xfff + (magnitude >> 13 & 1)) >> 13;
-  uint32_t half = magnitude < kHalfLeastNormal ? subnormal : normal;
-  if (magnitude >= kHalfOverflow) half = 0x7c00;
-  if (magnitude > kInfinity) half = 0x7e00;
+  uint32_t half = choose(magnitude < kHalfLeastNormal, subnormal, normal);
+  half = choose(magnitude >= kHalfOverflow, 0x7c00, half);
+  half = choose(magnitude > kInfinity, 0x7e00, half);
   return static_cast<uint16_t>(sign | half);
 }
 
 float fromF16(uint16_t half) {
   const uint32_t sign = static_cast<uint32_t>(half & 0x8000) << 16;
   const uint32_t magnitude = half & 0x7fff;
-  if (magnitude < 0x400) {
-    return floatOf(sign | bitsOf(static_cast<float>(magnitude) * 0x1p-24f));
-  }
-  const uint32_t finite = (magnitude << 13) + kExponentsApart;
-  return floatOf(sign | (magnitude < 0x7c00 ? finite : kInfinity | magnitude << 13));
+  const uint32_t subnormal = bitsOf(static_cast<float>(half & 0x7fff) * 0x1p-24f);
+  const uint32_t normal = (magnitude << 13) + kExponentsApart;
+  const uint32_t finite = choose(magnitude < 0x400, subnormal, normal);
+  return floatOf(sign | choose(magnitude < 0x7c00, finite, kInfinity | magnitude << 13));
 }
 
 // Towards 0, within [least, 2^31); NaN is 0.

@@ -93,6 +93,13 @@ using MatmulTask = ProductTask<float>;
 // The bits of bf16 numbers.
 using Bf16MatmulTask = ProductTask<uint16_t>;
 
+// `count` products like the first, without bias and activation, whose factors are so many elements
+// apart and whose outs follow each other.
+struct SmallProductsTask {
+  MatmulTask first;
+  int64_t count, apartA, apartB;
+};
+
 struct AdamwTask {
   const float *parameter, *gradient, *first, *second, *hyper;
   float *nextParameter, *nextFirst, *nextSecond;
@@ -286,6 +293,7 @@ struct KernelTable {
   int64_t packBFloats;
   void (*matmul)(const MatmulTask& task);
   void (*bf16Matmul)(const Bf16MatmulTask& task);
+  void (*smallProducts)(const SmallProductsTask& task);
   void (*shardMatmul)(const ShardMatmulTask& task);
   // out(columns) = the sum of a(rows,columns) over its rows, in the order of reduce.h.
   void (*columnSum)(const float* a, int64_t stride, int64_t rows, int64_t columns, float* out,

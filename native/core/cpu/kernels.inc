@@ -28,6 +28,8 @@ constexpr bool kPairs = false;
 
 #include "matmul_narrow.inc"
 
+#include "matmul_small.inc"
+
 #include "subnormals.inc"
 
 #include "bf16_matmul.inc"
@@ -65,6 +67,7 @@ constexpr KernelTable kTable = {
     .packBFloats = kPackBFloats,
     .matmul = matmul,
     .bf16Matmul = bf16Matmul,
+    .smallProducts = smallProducts,
     .shardMatmul = shardMatmul,
     .columnSum = columnSum,
     .columnMax = columnMax,

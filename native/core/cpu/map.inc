@@ -123,8 +123,22 @@ constexpr int64_t kGroupFloats = kGroupVectors * kW;
   }
 }
 
-// Rows up to this length share strips with their neighbours.
+// Rows up to this length share strips with their neighbours. With functions of rows, what is
+// one number for a row is then computed for each of its elements, which pays for shorter ones.
 constexpr int64_t kShortRow = 128;
+constexpr int64_t kShortRowOfFunctions = 48;
+
+// Row r of to(rows,length) is full of from[r * stride].
+inline void spreadRows(const float* from, int64_t stride, int64_t rows, int64_t length, float* to) {
+  const int64_t reach = partsOf(length, kW) * kW;
+  int64_t r = 0;
+  // Whole vectors reach into the rows after, which are written later.
+  for (; reach <= (rows - r) * length; r++) {
+    const Vector x = spread(from[r * stride]);
+    for (int64_t i = 0; i < length; i += kW) store(to + r * length + i, x);
+  }
+  for (; r < rows; r++) fill(to + r * length, from[r * stride], length);
+}
 
 // One map on its way: `places` are where the current strip of every place begins.
 struct MapRun {
@@ -144,8 +158,8 @@ struct MapRun {
 
   explicit MapRun(const MapTask& given) : task(given) {
     for (int i = 0; i < task.inputCount; i++) places[i] = {};
-    const bool isShort = task.passes == 0 && task.rank > 0 && task.to - task.from == task.length;
-    setStrip(isShort && task.length <= kShortRow);
+    const bool areWhole = task.rank > 0 && task.length > 0 && task.to - task.from == task.length;
+    setStrip(areWhole && task.length <= (task.passes == 0 ? kShortRow : kShortRowOfFunctions));
     if (shares && strip < 2 * task.length) setStrip(false);
     float* next = task.scratch;
     for (int r = 0; r < task.registerCount; r++, next += strip) {
@@ -162,7 +176,7 @@ struct MapRun {
       rowOuts[o] = isRowOut(o) ? next : nullptr;
       if (isRowOut(o)) next += strip;
       else streams[streamCount++] = task.inputCount + o;
-      places[task.inputCount + o] = {rowOuts[o], true};
+      places[task.inputCount + o] = {rowOuts[o], !shares};
     }
   }
 
@@ -185,12 +199,20 @@ struct MapRun {
   }
 
   // Makes rows that follow each other along the last axis, of which there are `most`; returns how
-  // many. `firsts[i]` is the first row's first element of input i; outs begin at `out`.
-  int64_t rows(const int64_t* firsts, int64_t out, int64_t most) {
+  // many. `firsts[i]` is where input i has the first element of row `first`.
+  int64_t rows(const int64_t* firsts, int64_t first, int64_t most) {
+    const int64_t out = first * task.length;
     if (!shares) {
       row(firsts, out);
       return 1;
     }
+    const int64_t rows = placeRows(firsts, out, most);
+    runSteps(rows * task.length);
+    return rows;
+  }
+
+  // Those that fit a strip which they share.
+  int64_t placeRows(const int64_t* firsts, int64_t out, int64_t most) {
     const int64_t rows = lesser(most, strip / task.length);
     for (int i = 0; i < task.inputCount; i++) {
       const float* from = task.inputs[i] + firsts[i];
@@ -198,21 +220,21 @@ struct MapRun {
       places[i] = {copies[i] == nullptr ? const_cast<float*>(from) : copies[i], false};
       if (copies[i] == nullptr || (copied[i].from == from && copied[i].rows >= rows)) continue;
       copied[i] = {from, rows};
-      for (int64_t r = 0; r < rows; r++) {
-        const float* first = from + r * task.strides[i][task.rank - 1];
-        copyRow(first, task.inStep[i], copies[i] + r * task.length);
-      }
+      copyRows(i, from, rows);
     }
     for (int o = 0; o < task.outCount; o++) {
-      places[task.inputCount + o] = {task.outs[o] + out, false};
+      if (rowOuts[o] == nullptr) places[task.inputCount + o] = {task.outs[o] + out, false};
     }
-    runSteps(rows * task.length);
     return rows;
   }
 
-  void copyRow(const float* from, int64_t step, float* to) const {
-    if (step == 0) return fill(to, *from, task.length);
-    for (int64_t i = 0; i < task.length; i++) to[i] = from[i];
+  void copyRows(int input, const float* from, int64_t rows) const {
+    const int64_t stride = task.strides[input][task.rank - 1];
+    float* to = copies[input];
+    if (task.inStep[input] == 0) return spreadRows(from, stride, rows, task.length, to);
+    for (int64_t r = 0; r < rows; r++, to += task.length) {
+      for (int64_t i = 0; i < task.length; i++) to[i] = from[r * stride + i];
+    }
   }
 
   void row(const int64_t* firsts, int64_t out) {

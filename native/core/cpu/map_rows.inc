@@ -1,4 +1,4 @@
-// Maps with functions of rows: a row that is one strip takes every step once; a longer one is
+// Maps with functions of rows: rows that fit one strip take every step once; a longer one is
 // passed over several times, and every pass computes anew what it needs (map-schedule.ts).
 
 // A function of a row on its way: the lanes of its sum, or the largest element so far.
@@ -37,6 +37,32 @@ struct MapRows {
   RowNumber numbers[kMaxRowFunctions];
 
   explicit MapRows(const MapTask& given) : task(given), run(given) {}
+
+  // As those of a MapRun.
+  int64_t rows(const int64_t* firsts, int64_t first, int64_t most) {
+    if (!run.shares) {
+      row(firsts, first);
+      return 1;
+    }
+    const int64_t count = run.placeRows(firsts, first * task.length, most);
+    for (int s = 0; s < task.stepCount; s++) {
+      const MapStep& step = task.steps[s];
+      if (step.row >= 0) reduceShared(step, count);
+      else runMapStep(step, run.places, count * task.length);
+    }
+    for (int o = 0; o < task.outCount; o++) {
+      if (run.rowOuts[o] == nullptr) continue;
+      for (int64_t r = 0; r < count; r++) task.outs[o][first + r] = run.rowOuts[o][r * task.length];
+    }
+    return count;
+  }
+
+  void reduceShared(const MapStep& step, int64_t count) {
+    float found[kMaxStrip];
+    const bool max = step.function == ElementFunction::rowMax;
+    reduceRows({run.places[step.of[0]].at, found, count, task.length, max});
+    spreadRows(found, 1, count, task.length, run.places[step.target].at);
+  }
 
   void row(const int64_t* firsts, int64_t row) {
     run.spreadInputs(firsts);
@@ -110,25 +136,20 @@ struct MapRows {
   }
 };
 
-void map(const MapTask& task) {
-  if (task.firstRow >= task.lastRow) return;
+template <typename Run>
+inline void runRows(const MapTask& task) {
+  Run run(task);
   MapIndex index{task};
   index.start(task.firstRow);
-  if (task.passes > 0) {
-    MapRows rows(task);
-    for (int64_t row = task.firstRow; row < task.lastRow; row++) {
-      rows.row(index.firsts, row);
-      index.advance(1);
-    }
-    return;
-  }
-  if (task.from >= task.to) return;
-  MapRun run(task);
-  int64_t row = task.firstRow;
-  while (row < task.lastRow) {
-    const int64_t most = lesser(index.left(), task.lastRow - row);
-    const int64_t rows = run.rows(index.firsts, row * task.length, most);
+  for (int64_t row = task.firstRow; row < task.lastRow;) {
+    const int64_t rows = run.rows(index.firsts, row, lesser(index.left(), task.lastRow - row));
     index.advance(rows);
     row += rows;
   }
+}
+
+void map(const MapTask& task) {
+  if (task.firstRow >= task.lastRow) return;
+  if (task.passes > 0) runRows<MapRows>(task);
+  else if (task.from < task.to) runRows<MapRun>(task);
 }

@@ -104,5 +104,7 @@ int main() {
     softmax(3, columns, 1);
     softmax(2, columns, 200);
   }
+  // Rows that share strips, several of them.
+  for (size_t columns : {1, 2, 3, 7, 10, 48, 49}) softmax(601, columns, 1);
   return report();
 }

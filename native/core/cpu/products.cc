@@ -10,6 +10,8 @@ static_assert(kBlockColumns % kPanelColumns == 0, "a part of a packed factor is 
 
 // Nanoseconds that a product of any size takes.
 constexpr double kLeastProductWork = 100;
+// Multiply-adds that take less than that one by one.
+constexpr int64_t kSmallProduct = 128;
 
 void runProduct(const KernelTable& kernels, const MatmulTask& task) { kernels.matmul(task); }
 
@@ -178,8 +180,25 @@ Load loadBatchMatmul(const Engine& engine, const Op& op) {
   return productLoad(batch.count, batch.m, batch.n, static_cast<double>(batch.count) * each);
 }
 
+// In runs along the innermost leading axis that has several.
+void runSmallProducts(const KernelTable& kernels, const Batch& batch, Range part) {
+  const Value& out = operand(batch.program, batch.op, 2);
+  int32_t axis = out.rank - 3;
+  while (out.sizes[axis] == 1) axis--;
+  const int64_t size = out.sizes[axis], a = batch.strides[0][axis], b = batch.strides[1][axis];
+  while (part.size() > 0) {
+    const int64_t count = std::min(part.size(), size - part.from % size);
+    kernels.smallProducts({batch.task(part.from), count, a, b});
+    part.from += count;
+  }
+}
+
 void runBatchMatmul(Engine& engine, const Op& op, const Piece& piece) {
   const Batch batch(engine, op);
+  // To begin and store a chain takes as long as a step of it.
+  if (batch.count > 1 && batch.m * batch.n * (batch.k + 1) <= kSmallProduct) {
+    return runSmallProducts(*engine.level->kernels, batch, piece.of(batch.count));
+  }
   eachProduct(batch.count, piece, [&](int64_t i, const Piece& part) {
     runBlock(engine, batch.task(i), part);
   });

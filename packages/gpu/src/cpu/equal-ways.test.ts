@@ -7,7 +7,7 @@ import { nativeKernels } from '../fixtures/native-kernels.js';
 import { MULTIPLY } from '../named-expressions.js';
 import { elementCount } from '../shape.js';
 import type { Tape, Tensor } from '../tensor.js';
-import { broadcastTo, slice, transpose } from '../views.js';
+import { broadcastTo, pad, slice, transpose } from '../views.js';
 import { cpu } from './cpu.js';
 
 /** Ways that only some sizes take, each beside another way to the same numbers. */
@@ -32,6 +32,13 @@ const byWeight = (batches: Shape, transposeA = false): Way => (tape, a) => {
   return tape.batchMatmul(a, weight, { transposeA, transposeB: true });
 };
 
+const smallProducts = (zeros: number, transposeA: boolean): Way => (tape, a) => {
+  const longer = (factor: Tensor, axis: number): Tensor =>
+    pad(tape, factor, [{ axis, before: 0, after: zeros }]);
+  const b = longer(tape.part(a, 5, [301, 1, 2, 3]), 3);
+  return tape.batchMatmul(longer(a, transposeA ? 3 : 4), b, { transposeA, transposeB: true });
+};
+
 const overlapping = (tape: Tape, a: Tensor, sizes: Shape, strides: Shape): Tensor =>
   tape.view(a, { offset: 3, sizes: [2, ...sizes], strides: [7, ...strides] });
 
@@ -50,6 +57,10 @@ describe.each([
     ]),
     ['a shared factor', [5, 2, 8], byWeight([]), byWeight([5])],
     ['a shared factor of transposes', [5, 8, 2], byWeight([], true), byWeight([5], true)],
+    ...[false, true].map((transposeA): [string, Shape, Way, Way] => [
+      `small products, and the same with zeros, transposeA ${transposeA}`, [7, 301, 1, 3, 3],
+      smallProducts(0, transposeA), smallProducts(32, transposeA),
+    ]),
     ['columns that are read twice', [2, 131, 256],
       (t, a) => overlapping(t, a, [35, 131], [1, 256]),
       (t, a) => transpose(t, overlapping(t, a, [131, 35], [256, 1]), [0, 1, 3, 2])],

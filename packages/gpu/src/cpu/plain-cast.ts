@@ -25,8 +25,11 @@ function fromBits(bits: number): number {
 
 /** The bits of the bf16 nearest to x. */
 export function toBf16(x: number): number {
-  const bits = bitsOf(x);
-  if (Number.isNaN(x)) return (bits >>> 16) | 0x40;
+  return nearestBf16(bitsOf(x));
+}
+
+function nearestBf16(bits: number): number {
+  if ((bits & 0x7fffffff) > 0x7f800000) return (bits >>> 16) | 0x40; // NaN
   return (bits + 0x7fff + ((bits >>> 16) & 1)) >>> 16;
 }
 
@@ -90,3 +93,26 @@ export function castElements(
 ): void {
   for (let i = 0; i < count; i += 1) out[i] = conversion(a[i] as number); // in range: validated
 }
+
+type Cast = (a: Held, out: Held, count: number) => void;
+
+/** Those of every training step have loops of their own: a call for each element takes 30 ns. */
+export function castOf(from: DType, to: DType): Cast {
+  if (from === to || (to === 'f32' && (from === 'i32' || from === 'u8'))) {
+    return (a, out, count) => out.set(a.subarray(0, count));
+  }
+  if (from === 'f32' && to === 'bf16') return allToBf16;
+  if (from === 'bf16' && to === 'f32') return allFromBf16;
+  const conversion = conversionOf(from, to);
+  return (a, out, count) => castElements(a, out, count, conversion);
+}
+
+const allToBf16: Cast = (a, out, count) => {
+  const words = new Int32Array(a.buffer, a.byteOffset, count);
+  for (let i = 0; i < count; i += 1) out[i] = nearestBf16(words[i] as number); // in range
+};
+
+const allFromBf16: Cast = (a, out, count) => {
+  const words = new Int32Array(out.buffer, out.byteOffset, count);
+  for (let i = 0; i < count; i += 1) words[i] = (a[i] as number) << 16; // in range
+};

@@ -1,5 +1,6 @@
 import { LANES } from '../lanes.js';
 import type { Held } from './plain-cast.js';
+import { copyRun } from './plain-view.js';
 
 /**
  * Operations over the rows of a matrix in plain TypeScript, with the 16-lane order of NUMERICS-N2
@@ -71,8 +72,7 @@ export function gatherRows(
 ): void {
   const { rows, n } = size;
   for (let row = 0; row < rows; row += 1) {
-    const from = (indices[row] as number) * n;
-    out.set(table.subarray(from, from + n), row * n);
+    copyRun(table, (indices[row] as number) * n, n, out, row * n);
   }
 }
 

@@ -6,9 +6,9 @@ import type { RowOp } from '../row-maps.js';
 import { elementCount, lastTwo, rowsOf, stridedIndex } from '../shape.js';
 import { rowStride, valueStrides } from '../strided-value.js';
 import { attentionSize } from './plain-attention.js';
-import { bf16Product, pack, unpacked, widened } from './plain-bf16.js';
+import { bf16Product, pack, packedLayout, stridedLayout } from './plain-bf16.js';
 import type { Held } from './plain-cast.js';
-import { castElements, conversionOf } from './plain-cast.js';
+import { castOf } from './plain-cast.js';
 import { columnMaxima, columnSums } from './plain-columns.js';
 import { convolutionStep } from './plain-convolution.js';
 import type { PlainKernels } from './plain-kernels.js';
@@ -149,15 +149,11 @@ class StepBuilder {
     const size = { m, n, k: op.transposeA ? aRows : aColumns };
     const rectified = op.activation === 'relu';
     if (this.#dtype(op.a) === 'bf16') {
-      const widenA = widened(this.#count(op.a));
-      const isPacked = op.packed === true;
-      const widenB = isPacked ? unpacked(size.k, n) : widened(this.#count(op.b));
-      const columns = isPacked ? n : bRow;
+      const ofB = op.packed === true ? packedLayout(size.k) : stridedLayout(bRow, op.transposeB);
+      const run = bf16Product(this.#kernels, size, [stridedLayout(aRow, !op.transposeA), ofB]);
       return ({ f32, u16 }) => {
-        const a = matrixOf(widenA(at(u16, op.a)), 0, aRow, op.transposeA);
-        const b = matrixOf(widenB(at(u16, op.b)), 0, columns, op.transposeB);
         const bias = op.bias === undefined ? undefined : at(f32, op.bias);
-        bf16Product(a, b, at(f32, op.out), size, { bias, relu: rectified });
+        run(at(u16, op.a), at(u16, op.b), at(f32, op.out), { bias, relu: rectified });
       };
     }
     const product = this.#kernels.product(size);
@@ -326,11 +322,8 @@ class StepBuilder {
   #cast(op: Op & { kind: 'cast' }): Step {
     const [from, to] = [this.#dtype(op.a), this.#dtype(op.out)];
     const [read, write] = [HELD_IN[from], HELD_IN[to]];
-    const conversion = conversionOf(from, to);
-    const count = this.#count(op.a);
-    return (views) => {
-      castElements(at<Held>(views[read], op.a), at<Held>(views[write], op.out), count, conversion);
-    };
+    const [cast, count] = [castOf(from, to), this.#count(op.a)];
+    return (views) => cast(at<Held>(views[read], op.a), at<Held>(views[write], op.out), count);
   }
 
   #update(op: Op & { kind: 'sgd' | 'adamw' }): Step {

@@ -17,6 +17,12 @@ export interface ViewSizes {
 /** Elements from which `set` is faster than a loop. */
 const LONG_RUN = 64;
 
+/** out[at …] = `length` elements of `a` from `first` on. */
+export function copyRun(a: Held, first: number, length: number, out: Held, at: number): void {
+  if (length >= LONG_RUN) out.set(a.subarray(first, first + length), at);
+  else for (let i = 0; i < length; i += 1) out[at + i] = a[first + i] as number;
+}
+
 /** `length` elements of the whole, `step` apart from `first` on; in the view from `at` on. */
 type Run = (first: number, step: number, length: number, at: number) => void;
 
@@ -38,7 +44,7 @@ function eachRun(view: View, { batch, whole, viewed }: ViewSizes, each: Run): vo
 /** out(batch, viewed) of a(batch, whole). */
 export function viewRows(a: Held, out: Held, view: View, sizes: ViewSizes): void {
   eachRun(view, sizes, (first, step, length, at) => {
-    if (step === 1 && length >= LONG_RUN) out.set(a.subarray(first, first + length), at);
+    if (step === 1) copyRun(a, first, length, out, at);
     else for (let i = 0; i < length; i += 1) out[at + i] = a[first + i * step] as number;
   });
 }
@@ -51,8 +57,8 @@ export function concatRows(
   { rows, n, m }: { readonly rows: number; readonly n: number; readonly m: number },
 ): void {
   for (let row = 0; row < rows; row += 1) {
-    out.set(a.subarray(row * n, (row + 1) * n), row * (n + m));
-    out.set(b.subarray(row * m, (row + 1) * m), row * (n + m) + n);
+    copyRun(a, row * n, n, out, row * (n + m));
+    copyRun(b, row * m, m, out, row * (n + m) + n);
   }
 }
 

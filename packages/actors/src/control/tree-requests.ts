@@ -79,7 +79,7 @@ export class TreeRequests {
       case 'stopTree': await this.#stopTree(actors, asked.root); return [];
       case 'keepTree': this.#clusterWide()?.keepTree(asked.name, asked.plan); return [];
       case 'register': await this.#clusterWide()?.register(asked.name, asked.actor); return [];
-      case 'unregister': this.#clusterWide()?.unregister(asked.name); return [];
+      case 'unregister': await this.#clusterWide()?.unregister(asked.name); return [];
     }
   }
 

@@ -17,6 +17,7 @@ import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { clusterKey } from './request.js';
 import type { Leases } from './leases.js';
+import { Pace } from './pace.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 import type { StandIns } from './stand-ins.js';
 import { Tenancy } from './tenancy.js';
@@ -36,8 +37,10 @@ export class ClusterNames {
   readonly #parts: ClusterNamesParts;
   /** Those that this node has or waits for. */
   readonly #claims = new Map<string, NameClaim>();
+  readonly #pace: Pace;
 
   constructor(parts: ClusterNamesParts) {
+    this.#pace = new Pace(parts.thread);
     this.#parts = parts;
   }
 
@@ -46,6 +49,7 @@ export class ClusterNames {
    * ACTORS_UNREACHABLE, ACTORS_OPTION_INVALID for an actor of another node
    */
   async register(name: string, actor: IdWords): Promise<void> {
+    await this.#pace.turn();
     const { thread, standIns, ready } = this.#parts;
     if (!thread.isAlive(actor.low, actor.high)) throw endedError(name);
     const index = indexOfId(actor.low);
@@ -62,7 +66,8 @@ export class ClusterNames {
   }
 
   /** Takes a name from an actor of this node that has it. */
-  unregister(name: string): void {
+  async unregister(name: string): Promise<void> {
+    await this.#pace.turn();
     this.#claims.get(name)?.unregister();
   }
 

@@ -59,8 +59,8 @@ export class ClusterWide {
   }
 
   /** See ClusterNames. */
-  unregister(name: string): void {
-    this.#names.unregister(name);
+  unregister(name: string): Promise<void> {
+    return this.#names.unregister(name);
   }
 
   /** An actor of a tree runs at a path of ids, under the lease of an epoch. */

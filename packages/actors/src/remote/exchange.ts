@@ -160,6 +160,7 @@ export class Exchange {
       watch: (actor) => this.#watches.begin(this.#peers.self, actor),
       unbind: (standIn, exit) => {
         this.#bonds.leave(standIn);
+        this.#outgoing.held.delete(standIn);
         this.#standIns.unbind(standIn, exit);
         this.#waitingAsks.watch(standIn);
       },
@@ -196,7 +197,7 @@ export class Exchange {
 
   /** True while something waits for room. */
   #waits(): boolean {
-    const waits = this.#incoming.waits || this.#outgoing.holds;
+    const waits = this.#incoming.waits || !this.#outgoing.held.isEmpty;
     return waits || this.#peers.all.some((peer) => peer.waits);
   }
 
@@ -205,7 +206,7 @@ export class Exchange {
     const { isLooped } = this.#peers;
     if (isLooped || this.#looks.isDue || this.#thread.mail.runQueue.size > 0) return true;
     if (this.#ready.waits) return true;
-    return (this.#incoming.waits && this.#stalls.isShort) || this.#outgoing.isDue;
+    return (this.#incoming.waits && this.#stalls.isShort) || this.#outgoing.held.isDue;
   }
 
   /** A supervisor here starts an actor no more. */
@@ -336,7 +337,7 @@ export class Exchange {
   }
 
   #end(standIn: StandIn, exit: ToldExit): void {
-    this.#outgoing.forget(standIn);
+    this.#outgoing.held.delete(standIn);
     this.#bonds.broken(standIn);
     if (this.clusterActors.lost(standIn, exit)) return;
     this.#destinations.forget(standIn);

@@ -8,7 +8,8 @@ import { Leases } from './leases.js';
 
 /** Leases that are good until the time that their name says, and a clock that a test moves. */
 function holder(onLook: () => void = () => undefined) {
-  const { words, memory, timers } = near().system.main;
+  const { system } = near();
+  const { words, memory, timers } = system.main;
   const time = { nowMs: 0 };
   const clock = { monotonicMs: () => time.nowMs };
   const thread = { words, memory, timers, clock } as ActorThread; // all that leases use
@@ -24,7 +25,7 @@ function holder(onLook: () => void = () => undefined) {
     release: async () => void released.push(name),
   }));
   const fence = memory.region.plan.sections.system.word + SystemBlock.word.fenceMs;
-  return { leases, time, released, fenceMs: () => words[fence] };
+  return { leases, time, released, fenceMs: () => words[fence], pass: () => system.time.run(10) };
 }
 
 test('a new lease is no reason to look at all the others', async () => {
@@ -64,4 +65,15 @@ test('a lease that comes after the end is given back, and no other is asked for'
   await leases.close();
   expect([await late, await leases.take('2000', () => undefined), released])
     .toEqual([undefined, undefined, ['1000']]);
+});
+
+test('PACE-1: a burst of leases leaves timers a turn, and a close gives all back', async () => {
+  const { leases, time, released, pass } = holder(() => void (time.nowMs += 1));
+  let begun = 0;
+  for (let n = 0; n < 200; n++) void leases.take('5000', () => undefined).then(() => (begun += 1));
+  await new Promise(setImmediate);
+  expect([begun > 0, begun < 100]).toEqual([true, true]);
+  const releasedAtClose = leases.close().then(() => released.length);
+  await pass();
+  expect(await releasedAtClose).toBe(200);
 });

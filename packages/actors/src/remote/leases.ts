@@ -10,6 +10,7 @@ import type { Consensus, Lease } from '@ganglion/distribution/contract';
 import type { Timer } from '@ganglion/runtime/contract';
 import { SystemBlock } from '../layouts.js';
 import type { ActorThread } from '../thread.js';
+import { Pace } from './pace.js';
 
 const RETRY_MS = 1_000;
 /** From look to look while this node holds any. */
@@ -27,6 +28,8 @@ export class Leases {
   readonly #thread: ActorThread;
   readonly #lease: Consensus['lease'];
   readonly #held = new Map<Lease, Held>();
+  /** All that a node has held may come at once. */
+  readonly #pace: Pace;
   /** What the workers were told last. */
   #fenceMs = 0;
   #timer: Timer | undefined;
@@ -35,6 +38,7 @@ export class Leases {
   constructor(thread: ActorThread, lease: Consensus['lease']) {
     this.#thread = thread;
     this.#lease = lease;
+    this.#pace = new Pace(thread);
   }
 
   /**
@@ -47,6 +51,7 @@ export class Leases {
     while (isWanted()) {
       try {
         const lease = await this.#lease(name, signal);
+        await this.#pace.turn();
         if (this.#isClosed) this.release(lease);
         else {
           this.#admit(lease, { lost, untilMs: Infinity });
@@ -70,6 +75,7 @@ export class Leases {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
+    await this.#pace.turn(); // after those that have just come, which are given back
     const held = [...this.#held.keys()];
     this.#held.clear();
     await Promise.all(held.map((lease) => lease.release().catch(() => undefined)));

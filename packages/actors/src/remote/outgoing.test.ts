@@ -76,3 +76,23 @@ test('and only when what the link has taken has arrived', async () => {
   await pass();
   expect(leave).toHaveBeenCalledOnce();
 });
+
+test('HELD-1: a full link is asked for room no more often for many that wait', async () => {
+  const node = await scene(8);
+  const { link, total, pass } = node;
+  const others = [];
+  for (let low = 3; low < 103; low += 1) others.push(await standIn(node, low));
+  const asked = vi.spyOn(link, 'bufferedBytes').mockReturnValue(FULL_BYTES);
+  const counts: number[] = [];
+  for (const receivers of [[total], others]) {
+    for (const each of receivers) each.tell.add({ by: 1 });
+    await pass();
+    asked.mockClear();
+    await pass();
+    counts.push(asked.mock.calls.length);
+  }
+  expect(counts[1]).toBeLessThan(2 * (counts[0] ?? 0));
+  asked.mockReturnValue(0);
+  await pass();
+  expect(tellsOf(link)).toHaveLength(101);
+});

@@ -23,6 +23,7 @@ import type { Cargo } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
+import { HeldMail } from './held-mail.js';
 import type { Letters } from './letters.js';
 import type { Peer, StandIn } from './peer.js';
 import { RemoteAsks } from './remote-asks.js';
@@ -44,6 +45,7 @@ const STEP_BATCHES = 16;
 /** See the file's header. */
 export class OutgoingMail {
   readonly asks: RemoteAsks;
+  readonly held: HeldMail = new HeldMail();
   readonly #thread: ActorThread;
   readonly #border: Border;
   readonly #shapes: Shapes;
@@ -51,8 +53,6 @@ export class OutgoingMail {
   readonly #attachments: Attachments;
   readonly #cargo: Cargo;
   readonly #look: (index: number) => void;
-  /** Stand-ins whose mail waits (OUTGOING-1). */
-  readonly #held = new Set<StandIn>();
   /** Messages that the present batch may still have, with the one in hand. */
   #left = 0;
 
@@ -76,43 +76,21 @@ export class OutgoingMail {
   step(standIns: StandIns): boolean {
     let hasCalled = false;
     const { runQueue } = this.#thread.mail;
-    for (const standIn of this.#held) {
-      if (!isOpen(standIn)) continue;
-      this.#held.delete(standIn);
-      runQueue.push(standIn.index);
-    }
+    this.held.release(STEP_BATCHES, runQueue);
     for (let batch = 0; batch < STEP_BATCHES; batch++) {
       const index = runQueue.pop();
       if (index === 0) break;
       const standIn = standIns.at(index);
       if (standIn === undefined) continue;
-      if (!this.#ship(standIn)) this.#held.add(standIn);
-      else if (standIns.callWaiter(standIn)) hasCalled = true;
+      if (this.#ship(standIn) && standIns.callWaiter(standIn)) hasCalled = true;
     }
     return hasCalled;
-  }
-
-  /** True if mail that was held back can go. */
-  get isDue(): boolean {
-    for (const standIn of this.#held) if (isOpen(standIn)) return true;
-    return false;
-  }
-
-  /** True while mail is held back. */
-  get holds(): boolean {
-    return this.#held.size > 0;
   }
 
   /** True while mail has not left that a node which answers could take. */
   get hasMail(): boolean {
     const { notices, runQueue } = this.#thread.mail;
-    const isHeld = [...this.#held].some(({ peer }) => peer.state === 'alive');
-    return isHeld || notices.hasReady || runQueue.size > 0;
-  }
-
-  /** A stand-in has ended. */
-  forget(standIn: StandIn): void {
-    this.#held.delete(standIn);
+    return notices.hasReady || runQueue.size > 0 || this.held.isForLiving;
   }
 
   /** Sends mail of a stand-in that was scheduled. False if it waits (OUTGOING-1). */
@@ -120,7 +98,7 @@ export class OutgoingMail {
     const { words, mail } = this.#thread;
     const { actor } = standIn;
     if (actor === undefined) return true; // `found` schedules it again
-    if (!isOpen(standIn)) return false;
+    if (this.held.hold(standIn)) return false;
     const block = this.#thread.blockOf(standIn.index);
     let bytes = 0;
     for (this.#left = BATCH.messages; this.#left > 0 && bytes < BATCH.bytes; this.#left--) {
@@ -227,9 +205,4 @@ export class OutgoingMail {
     }
     thread.finish(slot);
   }
-}
-
-/** True if mail may go to the actor now. */
-function isOpen({ actor, isPaused, isMoving, peer }: StandIn): boolean {
-  return actor !== undefined && !isPaused && !isMoving && peer.hasRoom;
 }

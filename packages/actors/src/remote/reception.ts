@@ -124,8 +124,10 @@ export class Reception {
         return;
       case FrameKind.pause:
       case FrameKind.resume:
-        for (const standIn of peer.standInsOf(frame))
+        for (const standIn of peer.standInsOf(frame)) {
           standIn.isPaused = frame.kind === FrameKind.pause;
+          if (!standIn.isPaused) parts.outgoing.held.resume(standIn);
+        }
         return;
       default: if (!parts.clusterActors.receive(peer, frame)) this.#handleRequest(peer, frame);
     }

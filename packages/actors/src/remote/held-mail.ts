@@ -1,0 +1,70 @@
+/**
+ * Stand-ins whose mail waits (OUTGOING-1).
+ *
+ * HELD-1: a step costs no more for many of them than for one: a node that takes nothing does not
+ *   slow the mail for others down. Those that wait for a node are in its line, and the node is
+ *   asked for room once. Those that wait for their actor are not looked at until `resume`.
+ */
+import type { Peer, StandIn } from './peer.js';
+
+/** See the file's header. One that loses its actor, and so may get another node, is deleted. */
+export class HeldMail {
+  /** None is empty. */
+  readonly #lines = new Map<Peer, Set<StandIn>>();
+  readonly #closed = new Set<StandIn>();
+
+  get isEmpty(): boolean {
+    return this.#lines.size === 0 && this.#closed.size === 0;
+  }
+
+  /** True if `release` has some. */
+  get isDue(): boolean {
+    for (const peer of this.#lines.keys()) if (peer.hasRoom) return true;
+    return false;
+  }
+
+  /** True if some is for a node that answers. */
+  get isForLiving(): boolean {
+    for (const { state } of this.#lines.keys()) if (state === 'alive') return true;
+    for (const { peer } of this.#closed) if (peer.state === 'alive') return true;
+    return false;
+  }
+
+  /** False if its mail may go now. */
+  hold(standIn: StandIn): boolean {
+    if (standIn.isPaused || standIn.isMoving) this.#closed.add(standIn);
+    else if (standIn.peer.hasRoom) return false;
+    else this.#lineUp(standIn);
+    return true;
+  }
+
+  /** Its actor has room again. */
+  resume(standIn: StandIn): void {
+    if (this.#closed.delete(standIn)) this.#lineUp(standIn);
+  }
+
+  /** Takes the first `count` out of the line of each node that has room. */
+  release(count: number, queue: { push(index: number): void }): void {
+    for (const [peer, line] of this.#lines) {
+      if (!peer.hasRoom) continue;
+      let left = count;
+      for (const standIn of line) {
+        if (left-- === 0) break;
+        this.delete(standIn);
+        queue.push(standIn.index);
+      }
+    }
+  }
+
+  delete(standIn: StandIn): void {
+    const line = this.#lines.get(standIn.peer);
+    line?.delete(standIn);
+    if (line?.size === 0) this.#lines.delete(standIn.peer);
+    this.#closed.delete(standIn);
+  }
+
+  #lineUp(standIn: StandIn): void {
+    const line = this.#lines.get(standIn.peer) ?? new Set<StandIn>();
+    this.#lines.set(standIn.peer, line.add(standIn));
+  }
+}

@@ -1,0 +1,20 @@
+import { virtualTime } from '@ganglion/runtime/testing';
+import { expect, test } from 'vitest';
+import { Pace } from './pace.js';
+
+test.each([[0, 1_000], [0.25, 65]])(
+  'PACE-1: of callers that take %d ms, %i go on before a timer, and all in order',
+  async (eachMs, before) => {
+    const time = virtualTime();
+    const order: number[] = [];
+    const clock = { ...time.clock, monotonicMs: () => order.length * eachMs };
+    const pace = new Pace({ clock, timers: time.timers });
+    const call = (n: number): void => void pace.turn().then(() => order.push(n));
+    for (let n = 0; n < 1_000; n += 1) call(n);
+    await new Promise(setImmediate);
+    expect(order).toHaveLength(before);
+    call(1_000);
+    await time.run(100);
+    expect(order).toEqual([...Array(1_001).keys()]);
+  },
+);

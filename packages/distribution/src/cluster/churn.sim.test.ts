@@ -80,6 +80,9 @@ async function churn(seed: number): Promise<readonly number[]> {
     machines.time.timers.sleep(n * gapMs + random.below(gapMs)).then(() => scene.change()));
   await machines.pass(Promise.all(changes));
   await machines.until(() => scene.isSettled, SETTLE_MS);
+  // Repeated joins may still wait for a leader: reads beside their commits may differ.
+  await machines.pass(Promise.all([...members.values()].map(({ consensus }) => consensus.read())),
+    SETTLE_MS);
   const reads = [...members.values()].map(({ consensus }) =>
     consensus.read().then(() => consensus.status().committedIndex));
   return machines.pass(Promise.all(reads), SETTLE_MS);

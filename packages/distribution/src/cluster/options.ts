@@ -122,7 +122,8 @@ export interface ClusterOptions {
    * When Raft replaces its log by a snapshot; of no use with another `consensus`.
    * @default as `raft()` does
    */
-  readonly compaction?: Pick<RaftOptions, 'snapshotBytes' | 'snapshotEntries' | 'trailingEntries'>;
+  readonly compaction?:
+    Pick<RaftOptions, 'snapshotBytes' | 'snapshotEntries' | 'trailingEntries' | 'trailingBytesMax'>;
   /**
    * Sees each step of Raft in this node; of no use with another `consensus`.
    * @default nobody
@@ -166,7 +167,7 @@ export function resolveClusterOptions(options: ClusterOptions): ResolvedClusterO
   requireGiven('cluster', options, ['transport', 'storage', 'clock', 'timers', 'random', 'probe']);
   const resolved = withDefaults(clusterDefaults, options);
   refuseUnknownKeys('compaction', resolved.compaction,
-    ['snapshotBytes', 'snapshotEntries', 'trailingEntries']);
+    ['snapshotBytes', 'snapshotEntries', 'trailingEntries', 'trailingBytesMax']);
   requireText('id', resolved.id, 128);
   requireText('cluster', resolved.cluster, 128);
   requireText('address', resolved.address, 256);

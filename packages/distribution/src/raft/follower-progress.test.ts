@@ -21,8 +21,8 @@ it('PROGRESS-2: a probe goes on only by its own refusal', () => {
 
 it('a snapshot goes again at the next count, and not with each heartbeat', () => {
   const progress = new FollowerProgress(1, 8);
-  progress.sentSnapshot();
-  progress.answered(9);
+  progress.sentSnapshot(1);
+  progress.answered(9, 1);
   expect(progress.wants(9)).toBe(false);
   progress.count();
   expect(progress.wants(9)).toBe(true);

@@ -4,6 +4,8 @@
  * PROGRESS-1: the follower's log equals the leader's up to `match`, which is below `next`.
  * PROGRESS-2: a follower is probed with one message at a time until it has taken one, then it is
  *   streamed to, up to a bound. Whatever is lost shows when it answers a heartbeat or refuses.
+ * PROGRESS-3: a snapshot goes again only when a heartbeat that was sent after it has been answered.
+ *   Until then it may be on its way, and copies would make a slow link slower.
  */
 
 /** See the file's header. */
@@ -15,6 +17,8 @@ export class FollowerProgress {
   /** Whether it has answered since the leader last counted. */
   isActive = true;
   #mode: 'probe' | 'stream' | 'snapshot' = 'probe';
+  /** Of the heartbeats behind a snapshot, until one of them is answered. */
+  #awaitedRound: number | undefined;
   /** A message is due although there may be no new entry. */
   #isDue = true;
   #isPaused = false;
@@ -43,7 +47,9 @@ export class FollowerProgress {
     }
   }
 
-  sentSnapshot(): void {
+  /** @param round of the heartbeats from now on, above that of all before */
+  sentSnapshot(round: number): void {
+    this.#awaitedRound = round;
     this.#mode = 'snapshot';
     this.#isDue = false;
     this.#isPaused = true;
@@ -69,19 +75,20 @@ export class FollowerProgress {
   }
 
   /** It has answered a heartbeat. @param last the leader's last index */
-  answered(last: number): void {
+  answered(last: number, round: number): void {
     this.isActive = true;
+    if (round >= (this.#awaitedRound ?? 0)) this.#awaitedRound = undefined;
     if (this.#mode === 'snapshot') return;
     this.#isPaused = false;
     if (this.#inflight.length === this.#inflightMax) this.#inflight.shift();
     if (this.match < last) this.#isDue = true;
   }
 
-  /** Counts whether it was heard of; a snapshot that it has not taken meanwhile goes once more. */
+  /** Counts whether it was heard of; a snapshot that was overtaken meanwhile goes once more. */
   count(): boolean {
     const wasActive = this.isActive;
     this.isActive = false;
-    if (this.#mode === 'snapshot') this.#probe();
+    if (this.#mode === 'snapshot' && this.#awaitedRound === undefined) this.#probe();
     return wasActive;
   }
 

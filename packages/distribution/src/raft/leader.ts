@@ -136,7 +136,7 @@ export class Leader {
       progress.refused(
         message.previousIndex, log.lastOfTerm(message.index, message.indexTerm).index);
     } else if (message.kind === 'heartbeatReply') {
-      progress.answered(log.lastIndex);
+      progress.answered(log.lastIndex, message.round);
       for (const { round, answers } of this.#rounds) {
         if (round <= message.round) answers.set(message.from, true);
       }
@@ -162,7 +162,8 @@ export class Leader {
 
   /** RAFT-LEADER-3. */
   economize(): void {
-    this.#thrift.begin(this.#parts.options.appendBytesMax);
+    const { appendBytesMax, trailingBytesMax } = this.#parts.options;
+    this.#thrift.begin(Math.min(appendBytesMax, trailingBytesMax));
   }
 
   /** Has followers told what is committed now, each once it has that. */
@@ -212,7 +213,8 @@ export class Leader {
       const previousIndex = progress.next - 1;
       const previousTerm = log.termOf(previousIndex);
       if (previousTerm === undefined) {
-        progress.sentSnapshot();
+        this.#round += 1;
+        progress.sentSnapshot(this.#round);
         send({ kind: 'snapshot', to: id, snapshot: log.snapshot });
         return;
       }

@@ -39,6 +39,11 @@ export interface RaftNodeOptions {
    */
   readonly trailingEntries?: number;
   /**
+   * Bytes of those entries.
+   * @default 67108864
+   */
+  readonly trailingBytesMax?: number;
+  /**
    * Reads that wait for a majority.
    * @default 65536
    */
@@ -59,6 +64,7 @@ export const raftNodeDefaults: Readonly<Required<Omit<RaftNodeOptions, 'id' | 'r
     inflightMax: 256,
     uncommittedBytesMax: 67_108_864,
     trailingEntries: 1_024,
+    trailingBytesMax: 67_108_864,
     readsMax: 65_536,
     joinedEntry: 0,
   });
@@ -80,6 +86,7 @@ export function resolveRaftNodeOptions(options: RaftNodeOptions): ResolvedRaftNo
   const counts = ['appendBytesMax', 'inflightMax', 'uncommittedBytesMax', 'readsMax'] as const;
   for (const name of counts) requireInteger(name, resolved[name], { min: 1, max: 2 ** 40 });
   requireInteger('trailingEntries', resolved.trailingEntries, { min: 0, max: 2 ** 40 });
+  requireInteger('trailingBytesMax', resolved.trailingBytesMax, { min: 0, max: 2 ** 40 });
   requireInteger('joinedEntry', resolved.joinedEntry, { min: 0, max: 2 ** 52 });
   return Object.freeze(resolved);
 }

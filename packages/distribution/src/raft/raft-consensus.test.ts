@@ -664,3 +664,14 @@ it('CONSENSUS-1: a member that was just removed hears of its command', async () 
   await pass(member(led).changeMembers({ remove: removed }));
   expect(await pass(member(removed).propose(bytes('x')))).toBe(1);
 });
+
+it('WINDOW-1: a backlog goes on as room is made, without waiting for ticks', async () => {
+  const { member, leader, time } = await founded(['a']);
+  await leader();
+  const epochs: number[] = [];
+  for (let n = 0; n < 4_000; n += 1) {
+    void member('a').lease(`${n}`).then(({ epoch }) => epochs.push(epoch));
+  }
+  await time.run(TICK_MS / 2);
+  expect(epochs).toEqual(Array.from({ length: 4_000 }, (_, n) => n + 1));
+});

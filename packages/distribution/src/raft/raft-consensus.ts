@@ -21,7 +21,7 @@ import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js'
 import { Electorate } from './electorate.js';
 import { commandForm, encodeGroup, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
-import { decodeMessage, encodeMessage, partBytesOf, submitsOf } from './group-message.js';
+import { decodeMessage, encodeMessage, submitsOf } from './group-message.js';
 import type { Effect } from './group-state.js';
 import { GroupState } from './group-state.js';
 import { HeldLeases } from './held-leases.js';
@@ -32,6 +32,7 @@ import { satisfies } from './members.js';
 import { RaftDriver } from './raft-driver.js';
 import { RaftNode } from './raft-node.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
+import { nodeOptionsOf } from './raft-options.js';
 import { Reads } from './reads.js';
 import { lossBy, scrutinised } from './scrutiny.js';
 import { Source } from './source.js';
@@ -73,7 +74,7 @@ export class RaftConsensus implements Consensus {
   #stopped: DistributionError | undefined;
 
   constructor(options: ResolvedRaftOptions, { store, boot, close }: MemberDisk) {
-    const { id, random, transport, clock, addressOf, trailingEntries, joinedEntry } = options;
+    const { id, random, transport, clock, addressOf } = options;
     const { stored } = store;
     this.#options = options;
     this.#closeDisk = close;
@@ -88,8 +89,7 @@ export class RaftConsensus implements Consensus {
     this.#submissions = new Submissions(options);
     this.#submissions.begin({ node: id, boot });
     this.#configuration = stored.snapshot.configuration;
-    const appendBytesMax = partBytesOf(transport);
-    this.#node = new RaftNode({ id, random, trailingEntries, joinedEntry, appendBytesMax }, stored);
+    this.#node = new RaftNode(nodeOptionsOf(options), stored);
     this.#announcements = new Announcements(this.#node, options.timers, () => this.#work());
     this.#links = new MessageLinks<GroupMessage>({
       transport, clock, addressOf, encode: encodeMessage,
@@ -106,7 +106,9 @@ export class RaftConsensus implements Consensus {
       apply: (entries) => this.#applyAll(entries),
       restore: (snapshot) => this.#restore(snapshot),
       confirmed: ({ read, index }) => this.#reads.confirm(read, index, this.#applied),
-      save: () => this.#save(),
+      save: () => encodeGroup({
+        state: this.#state.save(), length: this.#history.length, retained: this.#history.retained(),
+      }),
       failed: (cause) => this.#end(new DistributionError(
         'DISTRIBUTION_STOPPED', `the log of ${id} cannot be written: ${textOf(cause)}`, { cause })),
     });
@@ -128,7 +130,8 @@ export class RaftConsensus implements Consensus {
 
   async read(): Promise<void> {
     this.#requireRunning();
-    return new Promise((resolve, reject) => this.#ask(this.#reads.add(resolve, reject)));
+    this.#work();
+    return new Promise((resolve, reject) => this.#reads.add({ resolve, reject }));
   }
 
   committed(from: number): AsyncIterable<Committed> {
@@ -236,6 +239,7 @@ export class RaftConsensus implements Consensus {
       // Its first command would pass on the leases of another disk, whose node may still run.
       const isFree = this.#applied >= joinedEntry && !this.#state.hasClaims(id, earlierBoots);
       if (leader !== undefined && isFree) this.#pass(leader, this.#submissions.due(leader));
+      this.#ask(this.#reads.take());
       if (leader === undefined || role === 'observer') this.#fetch();
       this.#driver.work();
     });
@@ -267,9 +271,9 @@ export class RaftConsensus implements Consensus {
     else for (const each of submitsOf(leader, commands, transport)) this.#links.send(leader, each);
   }
 
-  #ask(read: number): void {
-    if (this.#node.status.leader !== undefined) attempt(() => this.#node.read(read));
-    this.#work();
+  #ask(read: number | undefined): void {
+    if (read === undefined || this.#node.status.leader === undefined) return;
+    attempt(() => this.#node.read(read));
   }
 
   /** One from before the last change may be done and undone: who still waits asks again. */
@@ -310,6 +314,7 @@ export class RaftConsensus implements Consensus {
     for (const entry of entries) this.#apply(entry);
     if (entries.length === 0) return;
     this.#reads.settle(this.#applied);
+    if (this.#submissions.isDue) this.#work();
     if (this.#node.status.role === 'leader') this.#announcements.applied();
   }
 
@@ -363,11 +368,6 @@ export class RaftConsensus implements Consensus {
       const message = `${id} cannot begin a session`;
       this.#end(new DistributionError('DISTRIBUTION_STOPPED', message, { cause }));
     }
-  }
-
-  #save(): Uint8Array {
-    const { length } = this.#history;
-    return encodeGroup({ state: this.#state.save(), length, retained: this.#history.retained() });
   }
 
   #restore({ index, configuration, data }: Snapshot): void {

@@ -9,6 +9,9 @@
 import assert from 'node:assert/strict';
 import { isVoter } from './configuration.js';
 import type { Configuration, Entry, Snapshot, StoredState } from './contract.js';
+import type { ResolvedRaftNodeOptions } from './options.js';
+
+type Trail = Pick<ResolvedRaftNodeOptions, 'trailingEntries' | 'trailingBytesMax'>;
 
 interface Place {
   readonly index: number;
@@ -186,9 +189,9 @@ export class RaftLog {
 
   /**
    * Takes a snapshot of everything up to `index`, which was applied, and drops the entries that it
-   * stands for but the last `trailing`. Undefined if there is a later one already.
+   * stands for but a trail. Undefined if there is a later one already.
    */
-  compact(index: number, data: Uint8Array, trailing: number): Snapshot | undefined {
+  compact(index: number, data: Uint8Array, trail: Trail): Snapshot | undefined {
     assert(index <= this.#applied, `a snapshot of ${index}, applied is ${this.#applied}`);
     if (index <= this.#snapshot.index) return undefined;
     const term = this.termOf(index);
@@ -196,12 +199,20 @@ export class RaftLog {
     assert(term !== undefined && from !== undefined, 'what was applied since the last is here');
     const { configuration } = from;
     this.#snapshot = { index, term, configuration, data };
-    const last = Math.max(index - trailing, this.#before.index);
+    const last = this.#beforeTrail(index, trail);
     this.#configurations = this.#configurations.filter((found) => found.index >= from.index);
     const lastTerm = this.termOf(last) ?? 0;
     this.#entries.splice(0, last - this.#before.index);
     this.#before = { index: last, term: lastTerm };
     return this.#snapshot;
+  }
+
+  #beforeTrail(index: number, { trailingEntries, trailingBytesMax }: Trail): number {
+    const least = Math.max(index - trailingEntries, this.#before.index);
+    let bytes = 0;
+    const beyond = this.slice(least + 1, index).findLast((entry) =>
+      (bytes += sizeOf(entry)) > trailingBytesMax);
+    return beyond?.index ?? least;
   }
 
   #dropFrom(index: number): void {

@@ -130,6 +130,35 @@ describe('CLUSTER-C7: the log', () => {
     expect(wire.node('c').status.committed).toBe(wire.node('a').status.committed);
   });
 
+  it.each([[6, ['11', '22', '33']], [5, []]])('of a trail of %i bytes it gets %j', (bytes, got) => {
+    const wire = led({ trailingBytesMax: bytes });
+    for (const command of ['11', '22', '33']) wire.propose('a', command);
+    wire.settle(among('a', 'b'));
+    wire.compact('a');
+    wire.tick('a', 12);
+    expect(wire.commands('c')).toEqual(got);
+    expect(wire.node('c').status.committed).toBe(wire.node('a').status.committed);
+  });
+
+  it('PROGRESS-3: a snapshot that is slow goes once, one that was lost again', () => {
+    const wire = led({ trailingEntries: 0 });
+    wire.propose('a', 'x');
+    wire.settle(among('a', 'b'));
+    wire.compact('a');
+    let snapshots = 0;
+    const holdsUp: Lets = ({ kind, to }) => {
+      if (kind === 'snapshot') snapshots += 1;
+      return to !== 'c' || snapshots === 0;
+    };
+    wire.tick('a', 2, holdsUp);
+    const { term, committed } = wire.node('a').status;
+    wire.node('a').step({ kind: 'heartbeatReply', from: 'c', to: 'a', term, round: 0 }); // late
+    wire.tick('a', 50, holdsUp);
+    expect(snapshots).toBe(1);
+    wire.tick('a', 12);
+    expect(wire.node('c').status.committed).toBe(committed);
+  });
+
   it('a restarted node goes on from its disk', () => {
     const wire = led();
     wire.propose('a', 'x');

@@ -146,7 +146,7 @@ export class RaftNode {
    * @returns undefined if a later snapshot has come from the leader meanwhile
    */
   compact(index: number, data: Uint8Array): Snapshot | undefined {
-    return this.#log.compact(index, data, this.#options.trailingEntries);
+    return this.#log.compact(index, data, this.#options);
   }
 
   /** Work for the driver, or undefined. `advance` comes before the next call. */

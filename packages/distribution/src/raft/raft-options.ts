@@ -4,6 +4,8 @@ import {
   refuseUnknownKeys, requireFounders, requireGiven, requireInteger, requireText, withDefaults,
 } from '../options.js';
 import type { RaftWitness } from './contract.js';
+import { partBytesOf } from './group-message.js';
+import type { RaftNodeOptions } from './options.js';
 import { raftNodeDefaults } from './options.js';
 
 /** How `raft()` is made. */
@@ -75,6 +77,11 @@ export interface RaftOptions {
    */
   readonly trailingEntries?: number;
   /**
+   * Bytes of those entries.
+   * @default 67108864
+   */
+  readonly trailingBytesMax?: number;
+  /**
    * Commands that `committed` can still yield; the oldest beyond it are dropped.
    * @default 65536
    */
@@ -130,6 +137,7 @@ export const raftDefaults: Readonly<Required<Limits>> = Object.freeze({
   snapshotEntries: 100_000,
   beforeSnapshot: async () => undefined,
   trailingEntries: raftNodeDefaults.trailingEntries,
+  trailingBytesMax: raftNodeDefaults.trailingBytesMax,
   retainedMax: 65_536,
   retainedBytesMax: 8 * 1_024 * 1_024,
   commandBytesMax: 1_024 * 1_024,
@@ -183,4 +191,10 @@ export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   requireInteger('earlierBoots', resolved.earlierBoots, { min: 0, max: 2 ** 52 });
   requireInteger('pendingMax', resolved.pendingMax, { min: 1, max: 2 ** 20 });
   return Object.freeze(resolved);
+}
+
+export function nodeOptionsOf(options: ResolvedRaftOptions): RaftNodeOptions {
+  const { id, random, trailingEntries, trailingBytesMax, joinedEntry, transport } = options;
+  const appendBytesMax = partBytesOf(transport);
+  return { id, random, trailingEntries, trailingBytesMax, joinedEntry, appendBytesMax };
 }

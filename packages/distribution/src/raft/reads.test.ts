@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { DistributionError } from '../errors.js';
 import { Reads } from './reads.js';
 
 it('a read is repeated ever more seldom, at once for another leader, until it is confirmed', () => {
@@ -6,7 +7,8 @@ it('a read is repeated ever more seldom, at once for another leader, until it is
   const repeats = (leader: string, length: number): readonly number[] =>
     Array.from({ length }, (_, at) => at + 1).filter(() => reads.tick(leader).length > 0);
   reads.tick('a');
-  const read = reads.add(() => undefined, () => undefined);
+  reads.add({ resolve: () => undefined, reject: () => undefined });
+  const read = reads.take() ?? 0;
   expect(repeats('a', 28)).toEqual([1, 2, 4, 8, 16, 24]);
   expect(repeats('b', 6)).toEqual([1, 2, 3, 5]);
   reads.confirm(read, 1, 0);
@@ -16,10 +18,28 @@ it('a read is repeated ever more seldom, at once for another leader, until it is
 it('a read that is confirmed resolves only when its index is applied', () => {
   const reads = new Reads(0, 2);
   const resolved: number[] = [];
-  for (const index of [5, 4])
-    reads.confirm(reads.add(() => void resolved.push(index), () => undefined), index, 4);
+  for (const index of [5, 4]) {
+    reads.add({ resolve: () => void resolved.push(index), reject: () => undefined });
+    reads.confirm(reads.take() ?? 0, index, 4);
+  }
   reads.settle(4);
   expect(resolved).toEqual([4]);
   reads.settle(5);
   expect([resolved, reads.size]).toEqual([[4, 5], 0]);
+});
+
+it('READS-1: calls share a read until it is passed on, and each counts for the limit', () => {
+  const reads = new Reads(0, 3);
+  const ends: string[] = [];
+  const call = (name: string): void =>
+    reads.add({ resolve: () => void ends.push(name), reject: () => void ends.push(`no ${name}`) });
+  call('a');
+  call('b');
+  expect([reads.take(), reads.take()]).toEqual([1, undefined]);
+  call('late');
+  expect(() => call('more')).toThrow('3 reads of this member wait');
+  reads.confirm(1, 0, 0);
+  expect([ends, reads.size]).toEqual([['a', 'b'], 1]);
+  reads.end(new DistributionError('DISTRIBUTION_STOPPED', 'stopped'));
+  expect(ends).toEqual(['a', 'b', 'no late']);
 });

@@ -1,3 +1,4 @@
+import type { Waiter } from '../abortable.js';
 import { DistributionError } from '../errors.js';
 
 interface Read {
@@ -5,18 +6,25 @@ interface Read {
   index: number | undefined;
   /** Since it was first passed to the present leader. */
   ticks: number;
-  readonly resolve: () => void;
-  readonly reject: (error: DistributionError) => void;
+  readonly callers: Waiter<void>[];
 }
 
 /** From one repetition of a read to the next, at most. */
 const PAUSE_TICKS_MAX = 8;
 
-/** Reads of one member that wait, by their numbers. */
+/**
+ * Reads of one member that wait, by their numbers.
+ *
+ * READS-1: calls share a read until it is first passed on, and no longer: the leader's answer
+ *   covers what was committed before each of them.
+ */
 export class Reads {
   readonly #reads = new Map<number, Read>();
   readonly #max: number;
   #last: number;
+  /** Of the read that `take` will give. */
+  #fresh: Waiter<void>[] = [];
+  #calls = 0;
   #leader: string | undefined;
 
   /** @param last number that may have been used in an earlier start */
@@ -25,8 +33,9 @@ export class Reads {
     this.#last = last;
   }
 
+  /** Calls that wait. */
   get size(): number {
-    return this.#reads.size;
+    return this.#calls;
   }
 
   /**
@@ -46,13 +55,21 @@ export class Reads {
   }
 
   /** @throws DistributionError DISTRIBUTION_READS_FULL */
-  add(resolve: Read['resolve'], reject: Read['reject']): number {
-    if (this.#reads.size >= this.#max) {
+  add(caller: Waiter<void>): void {
+    if (this.#calls >= this.#max) {
       throw new DistributionError('DISTRIBUTION_READS_FULL',
         `${this.#max} reads of this member wait for the group`);
     }
+    this.#calls += 1;
+    this.#fresh.push(caller);
+  }
+
+  /** The number of a read for the calls since the last, if there were any. */
+  take(): number | undefined {
+    if (this.#fresh.length === 0) return undefined;
     this.#last += 1;
-    this.#reads.set(this.#last, { index: undefined, ticks: 0, resolve, reject });
+    this.#reads.set(this.#last, { index: undefined, ticks: 0, callers: this.#fresh });
+    this.#fresh = [];
     return this.#last;
   }
 
@@ -61,22 +78,26 @@ export class Reads {
     const known = this.#reads.get(read);
     if (known === undefined) return;
     known.index ??= index;
-    if (known.index > applied) return;
-    this.#reads.delete(read);
-    known.resolve();
+    if (known.index <= applied) this.#resolve(read, known);
   }
 
   /** Resolves those for which enough is applied. */
   settle(applied: number): void {
-    for (const [read, { index = Infinity, resolve }] of this.#reads) {
-      if (index > applied) continue;
-      this.#reads.delete(read);
-      resolve();
+    for (const [read, known] of this.#reads) {
+      if ((known.index ?? Infinity) <= applied) this.#resolve(read, known);
     }
   }
 
   end(error: DistributionError): void {
-    for (const { reject } of this.#reads.values()) reject(error);
+    this.take();
+    for (const { callers } of this.#reads.values()) for (const { reject } of callers) reject(error);
     this.#reads.clear();
+    this.#calls = 0;
+  }
+
+  #resolve(read: number, { callers }: Read): void {
+    this.#reads.delete(read);
+    this.#calls -= callers.length;
+    for (const { resolve } of callers) resolve();
   }
 }

@@ -59,3 +59,45 @@ it('CONSENSUS-6: a claim that is taken back gets no lease, and leaves its room',
     submissions.settleDone(claim + 1, 0);
   }
 });
+
+function withBacklog(commands: number) {
+  const { clock } = virtualTime();
+  const submissions =
+    new Submissions({ clock, commandBytesMax: 2 ** 20, pendingMax: 9_999, leaseWaitersMax: 1 });
+  const caller = { resolve: () => 0, reject: () => 0 };
+  submissions.begin({ node: 'a', boot: 1 });
+  for (let n = 0; n < commands; n += 1) submissions.propose(new Uint8Array(2 ** 20), caller);
+  const due = (leader: string): unknown[] => submissions.due(leader).map((bytes) =>
+    decode(commandForm, bytes)).map((command) => 'ticket' in command && command.ticket);
+  return { submissions, caller, due };
+}
+
+it('WINDOW-1: 8 MiB are on their way, to a new leader too, and a renewal does not wait', () => {
+  const { submissions, caller, due } = withBacklog(12);
+  expect([due('b'), due('b'), submissions.isDue]).toEqual([[1, 2, 3, 4, 5, 6, 7, 8], [], false]);
+  submissions.done(1);
+  expect([submissions.isDue, due('b')]).toEqual([true, [9]]);
+  submissions.add({ kind: 'renew' }, caller);
+  expect([due('b'), due('c')]).toEqual([[13], [2, 3, 4, 5, 6, 7, 8, 9, 13]]);
+});
+
+it('WINDOW-1: of small ones 1,024; one that is taken back leaves its room', () => {
+  const { submissions, caller, due } = withBacklog(0);
+  for (let n = 0; n < 2_000; n += 1) {
+    submissions.add({ kind: 'acquire', name: `${n}`, leaseMs: 1, waitersMax: 1 }, caller);
+  }
+  expect(due('b')).toHaveLength(1_024);
+  for (const name of ['0', '1024']) submissions.cancel(name, caller);
+  expect(due('b')).toEqual([1_026]);
+});
+
+it('SUBMISSIONS-1: what waited for room while the renewal went is not taken for lost', () => {
+  const { submissions, due } = withBacklog(10);
+  due('b');
+  for (let tick = 0; tick < 40; tick += 1) submissions.tick();
+  expect(due('b')).toEqual([11]);
+  for (let ticket = 1; ticket <= 8; ticket += 1) submissions.done(ticket);
+  expect(due('b')).toEqual([9, 10]);
+  submissions.done(11);
+  expect(due('b')).toEqual([]);
+});

@@ -14,6 +14,7 @@ import { requireCommand, requireLeaseName } from '../options.js';
 import { commandForm } from './forms.js';
 import type { GroupCommand, Session } from './group-state.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
+import { SendWindow } from './send-window.js';
 
 /** Omits the session's fields of each kind. */
 type ContentOf<Command> = Command extends unknown ? Omit<Command, 'ticket' | keyof Session> : never;
@@ -66,10 +67,10 @@ export class Submissions {
   /** Those that are claims, by the name of the lease and by ticket. */
   readonly #claims = new Map<string, Map<number, Submission>>();
   #calls = 0;
-  /** To whom everything but `#fresh` and `#batch` was passed, and the ticks since. */
+  /** To whom the window goes, and the ticks since. */
   #leader: string | undefined;
   #ticks = 0;
-  #fresh: Uint8Array[] = [];
+  #window = new SendWindow();
   #batch: Batch | undefined;
   /** Its commands, packed. */
   readonly #packer = new ByteWriter();
@@ -173,12 +174,17 @@ export class Submissions {
   due(leader: string): readonly Uint8Array[] {
     if (this.#session === undefined) return [];
     this.#closeBatch();
-    const fresh = this.#fresh;
-    this.#fresh = [];
-    if (this.#leader === leader) return fresh;
-    this.#leader = leader;
-    this.#ticks = 0;
-    return this.#undone().map(({ command }) => command);
+    if (this.#leader !== leader) {
+      this.#leader = leader;
+      this.#ticks = 0;
+      this.#window = new SendWindow(this.#undone());
+    }
+    return this.#window.take();
+  }
+
+  /** Whether what is done has made room for more. */
+  get isDue(): boolean {
+    return this.#window.isDue;
   }
 
   tick(): void {
@@ -190,7 +196,7 @@ export class Submissions {
     const probe = undone.find(({ callers }) => callers[0] === PROBER);
     if (bytes <= BLIND_BYTES_MAX) this.#leader = undefined;
     else if (probe === undefined) this.add({ kind: 'renew' }, PROBER);
-    else if (!this.#fresh.includes(probe.command)) this.#fresh.push(probe.command);
+    else this.#window.add(probe);
   }
 
   /**
@@ -212,10 +218,12 @@ export class Submissions {
   /** It has taken effect. Returns when it was asked for, if it is one of these. */
   done(ticket: number): number | undefined {
     const submission = this.#submissions.get(ticket);
-    const isProbe = submission?.callers[0] === PROBER;
-    if (isProbe && this.#undone()[0] !== submission) this.#leader = undefined;
-    if (submission !== undefined) submission.isDone = true;
-    return submission?.sinceMs;
+    if (submission === undefined) return undefined;
+    const isProbe = submission.callers[0] === PROBER;
+    if (isProbe && !this.#window.isFirst(submission)) this.#leader = undefined;
+    submission.isDone = true;
+    this.#window.delete(submission);
+    return submission.sinceMs;
   }
 
   /**
@@ -288,7 +296,6 @@ export class Submissions {
     const ticket = this.#lastTicket;
     const { node, boot } = this.#session ?? NOBODY;
     const command = encode(commandForm, { node, boot, ticket, ...content }, this.#entries);
-    this.#fresh.push(command);
     const { kind } = content;
     const name = kind === 'acquire' ? content.name : undefined;
     this.#enter(ticket, { kind, name, command, sinceMs, callers, isDone: false });
@@ -297,11 +304,14 @@ export class Submissions {
   #enter(ticket: number, submission: Submission): void {
     const { name } = submission;
     this.#submissions.set(ticket, submission);
+    this.#window.add(submission);
     if (name === undefined) return;
     this.#claims.set(name, (this.#claims.get(name) ?? new Map()).set(ticket, submission));
   }
 
-  #remove(ticket: number, { name, callers }: Submission): void {
+  #remove(ticket: number, submission: Submission): void {
+    const { name, callers } = submission;
+    this.#window.delete(submission);
     this.#submissions.delete(ticket);
     this.#calls -= callers.length;
     if (name === undefined) return;

@@ -61,7 +61,9 @@ describe('RAFT-LEADER-3', () => {
     expect([equal(), lengths.filter((length) => length > 0)]).toEqual(['abc', [5]]);
   });
 
-  it.each([{ trailingEntries: 2 }, { appendBytesMax: 12 }])('%o bounds what waits', (options) => {
+  it.each([
+    { trailingEntries: 2 }, { appendBytesMax: 12 }, { trailingBytesMax: 12 },
+  ])('%o bounds what waits', (options) => {
     const { commit } = thrifty('abc', options);
     expect([commit(), commit(), commit(), commit()]).toEqual(['ab', 'ab', 'abc', 'ab']);
   });

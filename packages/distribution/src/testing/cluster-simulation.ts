@@ -209,7 +209,7 @@ class ClusterSimulation {
       const quietMs = this.#random.float() * 2 * everyMs;
       await this.#time.run(Math.min(leftMs, quietMs));
       if (quietMs >= leftMs) return;
-      await this.#fail(kinds[this.#random.below(kinds.length)] as Fault); // there are some
+      if (kinds.length > 0) await this.#fail(kinds[this.#random.below(kinds.length)] as Fault);
     }
   }
 

@@ -1,4 +1,4 @@
-/** Programs without products of f32, which have the same bits with the addon and without. */
+/** Programs with the same bits with the addon and without: their products, if any, are exact. */
 import {
   averagePool2d, concat, createTape, element, expression, maxPool2d, pad, slice, sum, transpose,
 } from '@ganglion/gpu';
@@ -21,6 +21,13 @@ function bf16Product(n: number): Program {
   const tape = createTape();
   const factor = (): Tensor => tape.cast(tape.input([n, n]), 'bf16');
   tape.output(tape.matmul(factor(), factor()));
+  return tape.program();
+}
+
+function smallProducts(count: number): Program {
+  const tape = createTape();
+  const a = tape.cast(tape.cast(tape.input([count, 3, 3]), 'bf16'), 'f32');
+  tape.output(tape.batchMatmul(a, a));
   return tape.program();
 }
 
@@ -54,5 +61,6 @@ export function layersOf(n: number): Readonly<Record<string, Program>> {
     throughF16: withGradient(matrix, (tape, x) => tape.cast(tape.cast(x, 'f16'), 'f32')),
     throughBf16: withGradient(matrix, (tape, x) => tape.cast(tape.cast(x, 'bf16'), 'f32')),
     bf16Product: bf16Product(n),
+    smallProducts: smallProducts(128 * n),
   };
 }

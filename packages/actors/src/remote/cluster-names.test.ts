@@ -1,9 +1,11 @@
 /** Names that one actor in the cluster has, on stepped nodes in virtual time. */
-import { expect, test } from 'vitest';
+import { virtualTime } from '@ganglion/runtime/testing';
+import { expect, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import { group } from '../group.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { Counter } from '../fixtures/counter.js';
+import { near, Total } from '../fixtures/near-node.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
@@ -269,4 +271,40 @@ test('WHEREABOUTS-3: who was refused for its behaviour waits for the next actor 
   await nodes.settle();
   await settled(nodes, b.registerInCluster('total', b.spawn(0, Counter, { count: 2 })));
   expect(await settled(nodes, waiting)).toBe(2);
+});
+
+test('TENANCY-2: a node that leaves asks for no name, until it stays after all', async () => {
+  const { link, system } = near();
+  const lease = vi.spyOn(link, 'lease');
+  link.leave = async () => {
+    await system.time.timers.sleep(1_000);
+    throw new Error('no quorum');
+  };
+  const total = system.spawn(0, Total);
+  system.leave().catch(() => undefined);
+  const asked: number[] = [];
+  for (let step = 0; step < 4; step += 1) {
+    if (step === 1) system.registerInCluster('late', total).catch(() => undefined);
+    await system.settle();
+    await system.time.run(450);
+    asked.push(lease.mock.calls.length);
+  }
+  expect([asked[1], asked[3]]).toEqual([0, 1]);
+});
+
+test('PACE-1: a burst of registrations leaves timers a turn', async () => {
+  const time = virtualTime();
+  let begun = 0;
+  const clock = { ...time.clock, monotonicMs: () => time.clock.monotonicMs() + begun };
+  const { link, system } = near({ time: { ...time, clock } });
+  let begunAtTimer = Infinity;
+  link.lease = () => new Promise(() => {
+    if (begun++ === 0) time.timers.after(0, () => void (begunAtTimer = begun));
+  });
+  const total = system.spawn(0, Total);
+  for (let n = 0; n < 200; n += 1) system.registerInCluster(`${n}`, total).catch(() => undefined);
+  const begunAtUnregister = system.unregisterInCluster('199').then(() => begun);
+  await system.settle();
+  expect(begunAtTimer).toBeLessThan(100);
+  expect(await begunAtUnregister).toBe(200);
 });

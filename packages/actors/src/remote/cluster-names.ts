@@ -38,8 +38,11 @@ export class ClusterNames {
   /** Those that this node has or waits for. */
   readonly #claims = new Map<string, NameClaim>();
   readonly #pace: Pace;
+  readonly #stand: (tenancy: Tenancy) => void;
 
-  constructor(parts: ClusterNamesParts) {
+  /** @param stand has a new one contend, now or when its node does not leave after all */
+  constructor(parts: ClusterNamesParts, stand: (tenancy: Tenancy) => void) {
+    this.#stand = stand;
     this.#pace = new Pace(parts.thread);
     this.#parts = parts;
   }
@@ -61,7 +64,7 @@ export class ClusterNames {
     const known = this.#claims.get(name);
     const claim = known ?? new NameClaim(this.#parts, name, () => this.#claims.delete(name));
     this.#claims.set(name, claim);
-    if (known === undefined) void claim.tenancy.contend();
+    if (known === undefined) this.#stand(claim.tenancy);
     return claim.register(actor);
   }
 

@@ -33,7 +33,8 @@ export class ClusterWide {
   constructor(parts: ClusterWideParts) {
     this.#parts = parts;
     this.#whereabouts = new Whereabouts(parts);
-    this.#names = new ClusterNames({ ...parts, whereabouts: this.#whereabouts });
+    this.#names = new ClusterNames(
+      { ...parts, whereabouts: this.#whereabouts }, (tenancy) => this.#stand(tenancy));
   }
 
   /** A thread here wants a reference to one. The first image of a singleton's name counts. */
@@ -100,21 +101,25 @@ export class ClusterWide {
 
   /** See TENANCY-2. @throws what `decide` throws; the node goes on then */
   async leave(decide: () => Promise<void>): Promise<void> {
-    const names = this.#names.tenancies;
+    const all = (): Tenancy[] => [...this.#tenancies.values(), ...this.#names.tenancies];
     this.#isLeaving = true;
-    await Promise.all([...this.#tenancies.values(), ...names].map((tenancy) => tenancy.leave()));
+    await Promise.all(all().map((tenancy) => tenancy.leave()));
     try {
       await decide();
     } catch (error) {
       this.#isLeaving = false;
-      for (const tenancy of [...this.#tenancies.values(), ...names]) tenancy.stay();
+      for (const tenancy of all()) tenancy.stay();
       throw error;
     }
   }
 
   #keep(key: string, tenancy: Tenancy): void {
     this.#tenancies.set(key, tenancy);
-    // Its request may have waited behind a burst (READY-1).
+    this.#stand(tenancy);
+  }
+
+  /** Its request may have waited behind a burst (READY-1, PACE-1). */
+  #stand(tenancy: Tenancy): void {
     void (this.#isLeaving ? tenancy.leave() : tenancy.contend());
   }
 }

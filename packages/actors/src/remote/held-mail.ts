@@ -4,6 +4,7 @@
  * HELD-1: a step costs no more for many of them than for one: a node that takes nothing does not
  *   slow the mail for others down. Those that wait for a node are in its line, and the node is
  *   asked for room once. Those that wait for their actor are not looked at until `resume`.
+ * HELD-2: one leaves its line only to send. Else the same few could get all room that comes.
  */
 import type { Peer, StandIn } from './peer.js';
 
@@ -43,15 +44,14 @@ export class HeldMail {
     if (this.#closed.delete(standIn)) this.#lineUp(standIn);
   }
 
-  /** Takes the first `count` out of the line of each node that has room. */
-  release(count: number, queue: { push(index: number): void }): void {
+  /** Takes up to `count` out of the line of each node, one by one while that has room. */
+  *release(count: number): Generator<StandIn> {
     for (const [peer, line] of this.#lines) {
-      if (!peer.hasRoom) continue;
       let left = count;
       for (const standIn of line) {
-        if (left-- === 0) break;
+        if (left-- === 0 || !peer.hasRoom) break;
         this.delete(standIn);
-        queue.push(standIn.index);
+        yield standIn;
       }
     }
   }

@@ -1,7 +1,8 @@
 /** Mail for a node that takes it more slowly than it comes. */
 import { expect, test, vi } from 'vitest';
-import { near, standIn } from '../fixtures/near-node.js';
+import { far, near, standIn } from '../fixtures/near-node.js';
 import type { Link } from '../fixtures/near-node.js';
+import { reasonNumber } from '../phases.js';
 import { FrameKind } from './frame.js';
 
 const FULL_BYTES = 2 ** 24;
@@ -95,4 +96,17 @@ test('HELD-1: a full link is asked for room no more often for many that wait', a
   asked.mockReturnValue(0);
   await pass();
   expect(tellsOf(link)).toHaveLength(101);
+});
+
+test('mail that was held for an actor which has ended keeps no node from leaving', async () => {
+  const { link, system, total, pass } = await scene(8);
+  const leave = vi.spyOn(link, 'leave');
+  link.receive(FrameKind.pause, far(1));
+  total.tell.add({ by: 1 });
+  void system.leave();
+  await pass();
+  expect(leave).not.toHaveBeenCalled();
+  link.receive(FrameKind.end, { ...far(1), detail: reasonNumber('shutdown') });
+  await pass();
+  expect(leave).toHaveBeenCalledTimes(1);
 });

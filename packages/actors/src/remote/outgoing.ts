@@ -76,7 +76,9 @@ export class OutgoingMail {
   step(standIns: StandIns): boolean {
     let hasCalled = false;
     const { runQueue } = this.#thread.mail;
-    this.held.release(STEP_BATCHES, runQueue);
+    if (this.held.isDue) for (const standIn of this.held.release(STEP_BATCHES)) {
+      if (this.#ship(standIn) && standIns.callWaiter(standIn)) hasCalled = true;
+    }
     for (let batch = 0; batch < STEP_BATCHES; batch++) {
       const index = runQueue.pop();
       if (index === 0) break;

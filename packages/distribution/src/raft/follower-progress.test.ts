@@ -27,3 +27,14 @@ it('a snapshot goes again at the next count, and not with each heartbeat', () =>
   progress.count();
   expect(progress.wants(9)).toBe(true);
 });
+
+it('PROGRESS-3: its own answer ends the wait for a snapshot, an earlier one does not', () => {
+  const progress = new FollowerProgress(1, 8);
+  progress.reached(0);
+  progress.sent(3);
+  progress.sentSnapshot(1);
+  progress.reached(3);
+  expect([progress.match, progress.wants(9)]).toEqual([3, false]);
+  progress.reached(4);
+  expect([progress.next, progress.wants(9)]).toEqual([5, true]);
+});

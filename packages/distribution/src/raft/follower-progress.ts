@@ -57,10 +57,11 @@ export class FollowerProgress {
 
   /** Its log is equal up to `index`. */
   reached(index: number): void {
+    const isBeforeSnapshot = this.#mode === 'snapshot' && index < this.next;
     this.match = Math.max(this.match, index);
     this.next = Math.max(this.next, this.match + 1);
     this.#inflight = this.#inflight.filter((last) => last > index);
-    if (this.#mode === 'stream') return;
+    if (this.#mode === 'stream' || isBeforeSnapshot) return;
     this.#mode = 'stream';
     this.#isPaused = false;
     this.next = this.match + 1;

@@ -675,3 +675,7 @@ it('WINDOW-1: a backlog goes on as room is made, without waiting for ticks', asy
   await time.run(TICK_MS / 2);
   expect(epochs).toEqual(Array.from({ length: 4_000 }, (_, n) => n + 1));
 });
+
+it('trailingBytesMax reaches the node, which refuses a negative one', async () => {
+  await expect(founded(['a'], { trailingBytesMax: -1 })).rejects.toThrow(/^trailingBytesMax is -1/);
+});

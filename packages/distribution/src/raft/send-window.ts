@@ -2,8 +2,8 @@
  * Which submissions of a member are on their way to the leader, and which wait their turn.
  *
  * WINDOW-1: they go in their order, until WINDOW_BYTES are on their way and not done. A leader
- *   drops what is beyond its limits, and is not heard while it works off a burst. Renewals go at
- *   once: leases are not lost to a backlog.
+ *   drops what is beyond its limits, and is not heard while it works off a burst. A renewal and a
+ *   withdrawal go at once: a backlog neither loses leases nor keeps them from the next in line.
  */
 
 const WINDOW_BYTES = 8 * 1_024 * 1_024;
@@ -18,7 +18,7 @@ interface Sendable {
 /** See the file's header. */
 export class SendWindow {
   readonly #waiting = new Set<Sendable>();
-  readonly #renewals = new Set<Sendable>();
+  readonly #urgent = new Set<Sendable>();
   readonly #sent = new Set<Sendable>();
   #sentBytes = 0;
 
@@ -28,7 +28,8 @@ export class SendWindow {
 
   /** A renewal may be added again, to go once more. */
   add(submission: Sendable): void {
-    (submission.kind === 'renew' ? this.#renewals : this.#waiting).add(submission);
+    const isUrgent = submission.kind === 'renew' || submission.kind === 'withdraw';
+    (isUrgent ? this.#urgent : this.#waiting).add(submission);
   }
 
   /** What goes now. */
@@ -38,7 +39,7 @@ export class SendWindow {
       if (this.#sentBytes >= WINDOW_BYTES) break;
       commands.push(this.#send(submission, this.#waiting));
     }
-    for (const renewal of this.#renewals) commands.push(this.#send(renewal, this.#renewals));
+    for (const submission of this.#urgent) commands.push(this.#send(submission, this.#urgent));
     return commands;
   }
 
@@ -57,7 +58,7 @@ export class SendWindow {
   delete(submission: Sendable): void {
     if (this.#sent.delete(submission)) this.#sentBytes -= weightOf(submission);
     this.#waiting.delete(submission);
-    this.#renewals.delete(submission);
+    this.#urgent.delete(submission);
   }
 
   #send(submission: Sendable, from: Set<Sendable>): Uint8Array {

@@ -101,3 +101,15 @@ it('SUBMISSIONS-1: what waited for room while the renewal went is not taken for 
   submissions.done(11);
   expect(due('b')).toEqual([]);
 });
+
+it('WINDOW-1: a withdrawal does not wait, and a renewal that goes again takes no more room', () => {
+  const { submissions, caller, due } = withBacklog(10);
+  submissions.add({ kind: 'withdraw', kept: [] }, caller);
+  expect(due('b').slice(-2)).toEqual([8, 11]);
+  for (let tick = 0; tick < 200 * 40; tick += 1) {
+    submissions.tick();
+    due('b');
+  }
+  submissions.done(1);
+  expect(due('b')).toEqual([9]);
+});

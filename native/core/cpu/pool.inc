@@ -27,7 +27,7 @@ inline WindowSpan spanOf(const Windows& windows, int axis, int64_t index, int64_
 
 // `first` is its first element among those of all images, `result` among those of all windows.
 struct Window {
-  WindowSpan down, across;
+  const WindowSpan &down, &across;
   int64_t first, result;
 };
 
@@ -39,7 +39,7 @@ struct WindowPart : Channels<kCount> {
   using Channels<kCount>::write;
 
   const PoolTask& task;
-  const Window& window;
+  Window window;
 
   template <typename Each>
   static void eachVector(int64_t first, Each each) {

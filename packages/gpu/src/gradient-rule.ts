@@ -45,6 +45,9 @@ export class Rule {
       case 'pool2d':
         this.#of.toRows(op.image, () => tape.pool2dGradient(upstream, this.#of.rows(op.image), op));
         return;
+      case 'pool2dGradient':
+        if (op.how === 'max') notSupported(op.kind, 'gradients of gradients');
+        return this.#of.toRows(op.gradient, () => tape.pool2d(upstream, op));
       case 'batchMatmul':
         return this.#batchMatmul(op, upstream);
       case 'map':

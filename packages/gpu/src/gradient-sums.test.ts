@@ -52,13 +52,13 @@ test.for([
 });
 
 test('an element of random slices has a gradient of each that has it', () => {
-  const shape = [5, 9, 7];
+  const shape = [11, 19, 13];
   const numbers = Array.from({ length: elementCount(shape) }, (_, index) => index + 1);
   for (let seed = 1; seed <= 200; seed += 1) {
     const [draws, tape] = [new Draws(seed), createTape()];
     const x = tape.input(shape);
     const taken = Array.from({ length: 1 + draws.below(12) }, () => {
-      const of = draws.below(8) === 0 ? tape.part(x, draws.below(99), [draws.below(4), 9, 7]) : x;
+      const of = draws.below(8) === 0 ? tape.part(x, draws.below(99), [draws.below(4), 19, 13]) : x;
       const axis = (draws.below(6) === 0 ? draws.below(3) : seed) % 3;
       const to = draws.below((of.shape[axis] ?? 0) + 1);
       return tape.output(slice(tape, of, { axis, from: Math.max(to - 1 - draws.below(3), 0), to }));
@@ -67,7 +67,23 @@ test('an element of random slices has a gradient of each that has it', () => {
     const { id } = tape.output(tape.gradients({ losses, of: [x] })[0] as Tensor);
     const found = runOracle(tape.program(), new Map([[x.id, numbers]]));
     const read = taken.flatMap((y) => [...found.get(y.id) ?? []]);
-    const expected = numbers.map((own) => 2 * own * read.filter((other) => other === own).length);
+    const expected = numbers.map(() => 0);
+    for (const own of read) expected[own - 1] += 2 * own;
     expect([...found.get(id) ?? []], `seed ${seed}`).toEqual(expected);
   }
+});
+
+test('a slice of a second result is refused as all of it is', () => {
+  const tape = createTape();
+  const x = tape.input([2, 3, 4]);
+  const losses = slice(tape, tape.normalize(x).scale, { axis: 1, from: 0, to: 1 });
+  expect(() => tape.gradients({ losses, of: [x] })).toThrow('a result beside its first');
+});
+
+test('an empty part of a parameter gives it zeros for each shard', () => {
+  const tape = createTape();
+  const [x, weight] = [tape.input([2, 0]), tape.parameter([3])];
+  const losses = tape.add(x, tape.part(weight, 1, [0]));
+  const [gradient] = tape.gradients({ losses, of: [weight], edges: [0, 1, 2] });
+  expect(gradient?.shape).toEqual([2, 3]);
 });

@@ -9,8 +9,13 @@ import type { View } from './view.js';
  * up with zeros and added, that would cost T times the value's size; joined by halves, log₂ T.
  */
 
+/** Fewer slices are faster one by one. */
+const JOINED_MIN = 4;
+
 /** Of elements that are taken as rows of `line`, the columns [from, to): some, but not all. */
 export interface Slice {
+  /** Of one sample. */
+  readonly rows: number;
   readonly line: number;
   readonly from: number;
   readonly to: number;
@@ -34,7 +39,7 @@ export function sliceOf(view: View, count: number): Slice | undefined {
   const length = sizes[outer] ?? 1;
   const [rows = 1, line = count] = outer === 1 ? [sizes[0], strides[0]] : [];
   const isSlice = outer <= 1 && rows * line === count && rows * length > 0 && length < line;
-  return isSlice ? { line, from: offset, to: offset + length } : undefined;
+  return isSlice ? { rows, line, from: offset, to: offset + length } : undefined;
 }
 
 export class GradientSums {
@@ -75,10 +80,13 @@ export class GradientSums {
   }
 
   #settle(id: ValueId): void {
-    const slices = this.#waiting.get(id)?.slices.toSorted((a, b) => a.from - b.from);
+    const slices = this.#waiting.get(id)?.slices;
     if (slices === undefined) return;
     this.#waiting.delete(id);
-    this.add(id, amongZeros(this.#tape, joined(this.#tape, slices)));
+    const terms = slices.length < JOINED_MIN
+      ? slices
+      : [joined(this.#tape, slices.toSorted((a, b) => a.from - b.from))];
+    for (const term of terms) this.add(id, amongZeros(this.#tape, term));
   }
 }
 
@@ -88,24 +96,27 @@ export function inShape(tape: Tape, a: Tensor, shape: Shape): Tensor {
 
 /** The gradient by the columns [from, to), which have the slice among them. */
 export function amongZeros(tape: Tape, of: SliceGradient, from = 0, to: number = of.line): Tensor {
-  const view = { offset: of.from - from, sizes: [of.to - of.from], strides: [1] };
-  return tape.viewGradient(asRows(tape, of), view, [to - from]);
+  const sizes = [of.rows, of.to - of.from];
+  const view = { offset: of.from - from, sizes, strides: [to - from, 1] };
+  return tape.viewGradient(asSamples(tape, of), view, [of.rows, to - from]);
 }
 
-function asRows(tape: Tape, { gradient, from, to }: SliceGradient): Tensor {
-  return inShape(tape, gradient, [elementCount(gradient.shape) / (to - from), to - from]);
+function asSamples(tape: Tape, { gradient, rows, from, to }: SliceGradient): Tensor {
+  const samples = elementCount(gradient.shape) / rows / (to - from);
+  return inShape(tape, gradient, [samples, rows, to - from]);
 }
 
 /** @param slices one or more, in ascending order of `from`. */
 function joined(tape: Tape, slices: readonly SliceGradient[]): SliceGradient {
   if (slices.length === 1) return slices[0] as SliceGradient; // it has one
   const half = Math.ceil(slices.length / 2);
-  const [left, right] = [joined(tape, slices.slice(0, half)), joined(tape, slices.slice(half))];
+  const left = joined(tape, slices.slice(0, half));
+  const right = { ...joined(tape, slices.slice(half)), rows: left.rows };
   const [from, to] = [left.from, Math.max(left.to, right.to)];
   const upTo = (end: number, of: SliceGradient): Tensor =>
-    (of.from === from && of.to === end ? asRows(tape, of) : amongZeros(tape, of, from, end));
+    (of.from === from && of.to === end ? asSamples(tape, of) : amongZeros(tape, of, from, end));
   const gradient = left.to <= right.from
-    ? tape.concat(upTo(right.from, left), asRows(tape, right), 1)
+    ? tape.concat(upTo(right.from, left), asSamples(tape, right), 2)
     : tape.add(upTo(to, left), upTo(to, right));
-  return { line: left.line, from, to, gradient };
+  return { ...left, to, gradient };
 }

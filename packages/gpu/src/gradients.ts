@@ -24,9 +24,9 @@ import type { GradientRequest, Tape, Tensor } from './tensor.js';
  * GRADIENTS-1: a sum over the batch appears only in gradients of values without the batch, and only
  *   as an operation with shard edges (NUMERICS-N3).
  * GRADIENTS-2: where a value is read more than once, its gradients are added in the order in which
- *   the reading operations are undone, the last recorded first. Slices along one axis that come
- *   in a row count as one reader, until together they are as large as the value: theirs are added
- *   first, by halves in the order of their beginnings.
+ *   the reading operations are undone, the last recorded first. Four or more slices along one axis
+ *   that come in a row count as one reader, until together they are as large as the value: theirs
+ *   are added first, by halves in the order of their beginnings.
  * GRADIENTS-3: the first axis of a value is the batch if it is computed of an input that is not
  *   asked for and has an axis. Its gradient has its shape. Every other value depends on parameters
  *   alone, and has a gradient for each shard, (S, …shape).
@@ -155,7 +155,7 @@ function flowInto(walk: Walk, id: ValueId, gradient: Tensor, slice?: Slice): voi
     return found.add(part.of, tape.viewGradient(rows, nothing, [all]));
   }
   const own = slice === undefined ? gradient : amongZeros(tape, { ...slice, gradient });
-  found.add(part.of, own, { line: all, from: part.offset, to: part.offset + count });
+  found.add(part.of, own, { rows: 1, line: all, from: part.offset, to: part.offset + count });
 }
 
 /** What was found for a parameter, as it was asked for. */

@@ -57,6 +57,7 @@ describe.for([false, 'always'] as const)('PLAIN-BF16-1, with wasm %s', (wasm) =>
     ['a factor that counts as 0', [2 ** -127], [2 ** 100]],
     ['a small rest of an earlier block',
       [2 ** -71, SMALL, ...BLOCK_OF_ZEROS, -SMALL], [SMALL, SMALL, ...BLOCK_OF_ZEROS, SMALL]],
+    ['−0 among the factors', [-0, -(2 ** -80)], [1, 2 ** -80]],
     ['−0 and the partner of the last', [-(2 ** -80), 0, -1], [2 ** -80, 0, 0]],
   ])('%s', ([, xs, ys]) => {
     expect(productOf([xs], [ys])).toEqual([chain(xs, ys)]);

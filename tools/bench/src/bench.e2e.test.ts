@@ -219,7 +219,7 @@ test.each([
 test('--help lists the options, every suite and its cases', () => {
   const { status, out, err } = bench('--help');
   expect([status, err]).toEqual([0, '']);
-  expect(out).toMatch(/^npm run --silent bench -- <suite> /);
+  expect(out).toMatch(/^npm run --silent bench -- <suite>\.\.\. /);
   expect(out).toMatch(/^ {2}--samples N .*1 to 1000$/m);
   expect(out).toMatch(/^gemm\n {2}f32-512 +peers onednn, openblas$/m);
   expect(out).toMatch(/^ {2}bf16-512 +peers onednn$/m);

@@ -12,9 +12,10 @@ function benchCase(name: string, peers: readonly string[]): BenchCase {
 
 const alpha = benchCase('alpha', ['greek', 'latin']);
 const beta = benchCase('beta', ['greek']);
+const one = { ...benchCase('one', []), suite: 'digits' };
 const suites: readonly Suite[] = [
   { name: 'letters', cases: [alpha, beta], notSupported: { gamma: 'it has no ink' } },
-  { name: 'digits', cases: [], notSupported: {} },
+  { name: 'digits', cases: [one], notSupported: {} },
 ];
 
 test('a suite alone is every case at full size, every peer, the samples of the case', () => {
@@ -31,6 +32,11 @@ test('every option is taken, before or after the suite', () => {
   });
 });
 
+test('several suites run in their order, each once', () => {
+  const { cases } = resolveBenchOptions(['digits', 'letters', 'digits'], suites);
+  expect(cases).toEqual([one, alpha, beta]);
+});
+
 test('no peer at all', () => {
   expect(resolveBenchOptions(['letters', '--peer', 'none'], suites).peers).toEqual([]);
 });
@@ -38,7 +44,7 @@ test('no peer at all', () => {
 test.each([
   [[], 'no suite was named: expected one of letters, digits'],
   [['words'], 'unknown suite \'words\': expected one of letters, digits'],
-  [['letters', 'digits'], 'one suite at a time: \'digits\' follows \'letters\''],
+  [['letters', 'words'], 'unknown suite \'words\': expected one of letters, digits'],
   [['letters', '--case', 'delta'],
     'unknown case \'delta\' of suite letters: expected one of alpha, beta'],
   [['letters', '--peer', 'runes'], 'unknown peer \'runes\': expected greek, latin or none'],

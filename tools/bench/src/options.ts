@@ -18,7 +18,7 @@ export interface BenchOptions {
 export const SAMPLES_MAX = 1_000;
 
 export const USAGE: string =
-  'npm run --silent bench -- <suite> [--case NAME] [--peer NAME,...|none] ' +
+  'npm run --silent bench -- <suite>... [--case NAME] [--peer NAME,...|none] ' +
   '[--size small|full] [--samples N] [--json]';
 
 /** @throws BenchError BENCH_USAGE or BENCH_NOT_SUPPORTED, in one sentence. */
@@ -27,8 +27,7 @@ export function resolveBenchOptions(
   suites: readonly Suite[],
 ): BenchOptions {
   const { values, positionals } = parse(argv);
-  const suite = pickSuite(positionals, suites);
-  const cases = pickCases(values.case, suite);
+  const cases = pickSuites(positionals, suites).flatMap((suite) => pickCases(values.case, suite));
   return {
     cases,
     size: pickSize(values.size),
@@ -82,14 +81,14 @@ function parse(argv: readonly string[]): { values: Values; positionals: readonly
   return { values, positionals };
 }
 
-function pickSuite(positionals: readonly string[], suites: readonly Suite[]): Suite {
+function pickSuites(names: readonly string[], suites: readonly Suite[]): readonly Suite[] {
   const known = suites.map((suite) => suite.name).join(', ');
-  const [name, extra] = positionals;
-  if (name === undefined) throw usage(`no suite was named: expected one of ${known}`);
-  if (extra !== undefined) throw usage(`one suite at a time: '${extra}' follows '${name}'`);
-  const suite = suites.find((candidate) => candidate.name === name);
-  if (suite === undefined) throw usage(`unknown suite '${name}': expected one of ${known}`);
-  return suite;
+  if (names.length === 0) throw usage(`no suite was named: expected one of ${known}`);
+  return [...new Set(names)].map((name) => {
+    const suite = suites.find((candidate) => candidate.name === name);
+    if (suite === undefined) throw usage(`unknown suite '${name}': expected one of ${known}`);
+    return suite;
+  });
 }
 
 function pickCases(name: string | undefined, suite: Suite): readonly BenchCase[] {

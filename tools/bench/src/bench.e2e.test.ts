@@ -125,8 +125,8 @@ test.each([
 test.for([
   ['gemm-opencl', 1],
   ['gemm-vulkan', 1],
-  ['operations-opencl', 27],
-  ['layers-wasm', 10],
+  ['operations-opencl', 29],
+  ['layers-wasm', 17],
 ] as const)('kernels/%s has the bits of its peer, cpu', { tags: 'long' }, (row, { skip }) => {
   const [name, metrics] = row;
   const { status, out, err } = bench(

@@ -44,7 +44,7 @@ const FAULTS = [
     what: 'SHARD-8: a holder that does not wait for stragglers',
     seat: generous('stragglers'),
     sentence: /^key \d+: one holder: a turn of epoch \d+ on .* came after/,
-    seed: 5, // half of the schedules show it
+    seed: 7, // nearly half of the schedules show it
   },
   {
     what: 'PLACES-1: a tree without its lease',
@@ -55,7 +55,7 @@ const FAULTS = [
     what: 'MOVES-1: a name without its lease',
     seat: generous('name'),
     sentence: /does not reach the one actor of name after/,
-    seed: 2, // only some schedules show it
+    seed: 20, // only some schedules show it
   },
   {
     what: 'MAIL-1: a link that delivers twice',

@@ -13,16 +13,15 @@ struct Channels {
   static void write(float* to, Numbers x) { __builtin_memcpy(to, &x, kCount * sizeof(float)); }
 };
 
-// What an image has of a window along one axis: `count` places from `first` on, before which the
-// window has `skipped` of padding.
+// What an image has of a window along one axis: `count` places from `first` on.
 struct WindowSpan {
-  int64_t first, count, skipped;
+  int64_t first, count;
 };
 
 inline WindowSpan spanOf(const Windows& windows, int axis, int64_t index, int64_t length) {
   const int64_t start = index * windows.stride[axis] - windows.padding[axis];
   const int64_t first = start < 0 ? 0 : start;
-  return {first, lesser(start + windows.size[axis], length) - first, first - start};
+  return {first, lesser(start + windows.size[axis], length) - first};
 }
 
 // `first` is its first element among those of all images, `result` among those of all windows.
@@ -47,12 +46,12 @@ struct WindowPart : Channels<kCount> {
     for (int v = 0; v < kGroup; v++) each(v, first + v * kCount);
   }
 
-  // each(vector, its element in the images, its place in the window).
+  // each(vector, its element in the images, its place). Places count from the first in the image:
+  // the padding before would only rotate the lanes of a sum, which its tree does not see.
   template <typename Each>
   void eachPlace(Each each) const {
     for (int64_t i = 0; i < window.down.count; i++) {
-      const int64_t place =
-          (window.down.skipped + i) * task.windows.size[1] + window.across.skipped;
+      const int64_t place = i * task.windows.size[1];
       for (int64_t j = 0; j < window.across.count; j++) {
         eachVector(window.first + (i * task.width + j) * task.channels,
                    [&](int v, int64_t at) { each(v, at, place + j); });

@@ -43,6 +43,19 @@ describe.each(await eagerBackends())('%s', (_name, eager) => {
       .toEqual(sums.map((sum) => Math.fround(sum / 9)));
   });
 
+  test('NUMERICS-N2: windows at all borders have the bits of an image that was padded', () => {
+    const numbers = Array.from({ length: 6 * 7 * 5 }, (_, at) => Math.sin(at) * 3 ** (at % 9));
+    const margins = [1, 2].map((axis) => ({ axis, before: 2, after: 2 }));
+    for (const size of [[3, 3], [5, 7]] as const) {
+      const [found, padded] = eager.scope(() =>
+        eager.run([eager.tensor([1, 6, 7, 5], numbers)], (tape, x) => [
+          averagePool2d(tape, x, { size, padding: [2, 2] }),
+          averagePool2d(tape, pad(tape, x, margins), { size }),
+        ]).map((tensor) => eager.read(tensor)));
+      expect(found).toEqual(padded);
+    }
+  });
+
   test('an average has a second gradient, the largest says that it has none', () => {
     const numbers = [1, 2, 3, 4];
     expect(run(numbers, second(averagePool2d))).toEqual([1.25, 1.25, 1.25, 1.25]);

@@ -13,10 +13,10 @@ export type PoolValues = Readonly<Record<'image' | 'gradient' | 'out', Float32Ar
 
 /**
  * For all channels of one window, of which the image has `rows` by `columns` places from element
- * `first` on. That is place `skipped` of the window, whose own numbers begin at element `result`.
+ * `first` on. The window's own numbers begin at element `result`. Places count from the first in
+ * the image: the padding before would only rotate the lanes of a sum, which its tree does not see.
  */
-export type WindowFunction =
-  (first: number, rows: number, columns: number, skipped: number, result: number) => void;
+export type WindowFunction = (first: number, rows: number, columns: number, result: number) => void;
 
 export function poolValues(op: PoolOp, views: readonly Float32Array[]): PoolValues {
   const of = (id = op.out): Float32Array => views[id] as Float32Array;
@@ -48,7 +48,7 @@ export function poolWindows(of: PoolSize, out: Float32Array, each: WindowFunctio
         const x = Math.max(left, 0);
         const columns = Math.min(left + size[1], width) - x;
         const first = image * count + (y * width + x) * channels;
-        each(first, rows, columns, (y - top) * size[1] + x - left, result);
+        each(first, rows, columns, result);
       }
     }
   }
@@ -72,7 +72,7 @@ class Window {
     this.#additions = laneAdditions(size.area);
   }
 
-  run(first: number, rows: number, columns: number, skipped: number, result: number): void {
+  run(first: number, rows: number, columns: number, result: number): void {
     const { channels, how, isGradient, area } = this.#size;
     const { gradient, out } = this.#values;
     this.#rows = rows;
@@ -80,7 +80,7 @@ class Window {
     for (let at = first, own = result; at < first + channels; at += 1, own += 1) {
       if (isGradient && how === 'max') this.#shareAmongLargest(at, gradient[own] as number);
       else if (isGradient) this.#addToAll(at, f((gradient[own] as number) / f(area)));
-      else out[own] = how === 'max' ? this.#largest(at) : this.#sum(at, skipped) / f(area);
+      else out[own] = how === 'max' ? this.#largest(at) : this.#sum(at) / f(area);
     }
   }
 
@@ -100,9 +100,9 @@ class Window {
     return most + 0; // of zeros +0
   }
 
-  #sum(first: number, skipped: number): number {
+  #sum(first: number): number {
     const lanes = this.#lanes;
-    for (let i = 0, place = skipped; i < this.#rows; i += 1, place += this.#size.size[1]) {
+    for (let i = 0, place = 0; i < this.#rows; i += 1, place += this.#size.size[1]) {
       for (let j = 0; j < this.#columns; j += 1) {
         add(lanes, (place + j) & (LANES - 1), this.#read(first, i, j));
       }

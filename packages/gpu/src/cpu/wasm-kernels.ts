@@ -142,9 +142,9 @@ export class WasmKernels implements PlainKernels {
       if (shared === undefined) return plain(views);
       const run = module.functionOn(shared.memory);
       const [from, to, pooled] = [image.byteOffset, out.byteOffset, gradient.byteOffset];
-      poolWindows(size, out, (first, rows, columns, skipped, result) => run(
+      poolWindows(size, out, (first, rows, columns, result) => run(
         from + first * FLOAT_BYTES, to + first * FLOAT_BYTES, pooled + result * FLOAT_BYTES,
-        rows, columns, skipped, shared.scratch,
+        rows, columns, shared.scratch,
       ));
     };
   }

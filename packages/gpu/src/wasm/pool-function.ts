@@ -23,11 +23,11 @@ interface Access {
 
 const FOUR: Access = { bytes: VECTOR_BYTES, load: lanes.load, store: lanes.store };
 const ONE: Access = { bytes: FLOAT_BYTES, load: lanes.loadSplat, store: lanes.storeFirst };
-const PARAMS = ['image', 'out', 'pooled', 'rows', 'columns', 'skipped', 'scratch'] as const;
+const PARAMS = ['image', 'out', 'pooled', 'rows', 'columns', 'scratch'] as const;
 type Params = Readonly<Record<(typeof PARAMS)[number], Local>>;
 
 /**
- * `pool(image, out, pooled, rows, columns, skipped, scratch)`: the addresses of the window's first
+ * `pool(image, out, pooled, rows, columns, scratch)`: the addresses of the window's first
  * element in the image and in the image's gradient, and of its own numbers or their gradients;
  * then as in a `WindowFunction`.
  */
@@ -88,14 +88,14 @@ class Channels {
   }
 
   #eachPlace(body: Code): Code {
-    const { rows, columns, skipped } = this.#given;
+    const { rows, columns } = this.#given;
     const { width, channels, size } = this.#size;
     const pixel = i32.constant((channels * FLOAT_BYTES) | 0);
     const beyond = (all: number): Code => i32.subtract(i32.constant(all), columns.get);
     const one = [...body, ...advance(this.#offset, pixel), ...advance(this.#place, 1)];
     return [
       ...this.#offset.set(i32.constant(0)),
-      ...this.#place.set(skipped.get),
+      ...this.#place.set(i32.constant(0)),
       ...this.#frame.repeat(rows.get, [
         ...this.#frame.repeat(columns.get, one),
         ...advance(this.#offset, i32.multiply(beyond(width), pixel)),

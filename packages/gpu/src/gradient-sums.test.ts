@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Program, Shape } from './contract.js';
 import { cpuTemporaryBytes } from './cpu/cpu.js';
+import { eagerBackends } from './fixtures/eager-backends.js';
 import { sliceOf } from './gradient-sums.js';
 import { MULTIPLY } from './named-expressions.js';
 import { operandsOf } from './operands.js';
@@ -86,4 +87,20 @@ test('an empty part of a parameter gives it zeros for each shard', () => {
   const losses = tape.add(x, tape.part(weight, 1, [0]));
   const [gradient] = tape.gradients({ losses, of: [weight], edges: [0, 1, 2] });
   expect(gradient?.shape).toEqual([2, 3]);
+});
+
+test.for(await eagerBackends())('GRADIENTS-2: five slices are added by halves, %s', ([, eager]) => {
+  const weights = [1, 1, 0, 0, 2 ** 24].map((weight) => eager.tensor([], [weight]));
+  const of = (order: readonly number[]): unknown => eager.read(eager.run(
+    [eager.tensor([2, 2, 8], new Float32Array(32)), ...weights], (tape, x, ...by) => {
+      // Some of them take the same rows for other samples.
+      const losses = order.flatMap((weight, at) => {
+        const rows = at < 2 ? tape.part(x, 0, [4, 1, 8]) : x;
+        const column = slice(tape, rows, { axis: 2, from: 0, to: 1 });
+        return tape.map(MULTIPLY, [column, by[weight] as Tensor]);
+      });
+      return tape.gradients({ losses, of: [x] })[0] as Tensor;
+    }))[0];
+  // Ones count beside 2^24 only if they have met before.
+  expect([of([0, 1, 2, 3, 4]), of([2, 0, 1, 3, 4])]).toEqual([2 ** 24 + 2, 2 ** 24]);
 });

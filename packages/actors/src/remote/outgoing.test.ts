@@ -1,6 +1,6 @@
 /** Mail for a node that takes it more slowly than it comes. */
 import { expect, test, vi } from 'vitest';
-import { far, near, standIn } from '../fixtures/near-node.js';
+import { far, near, standIn, Total } from '../fixtures/near-node.js';
 import type { Link } from '../fixtures/near-node.js';
 import { reasonNumber } from '../phases.js';
 import { FrameKind } from './frame.js';
@@ -109,4 +109,22 @@ test('mail that was held for an actor which has ended keeps no node from leaving
   link.receive(FrameKind.end, { ...far(1), detail: reasonNumber('shutdown') });
   await pass();
   expect(leave).toHaveBeenCalledTimes(1);
+});
+
+test('nor does mail that was held for the last actor of a name, and went to the next', async () => {
+  const { link, system, pass } = await scene(8);
+  const leave = vi.spyOn(link, 'leave');
+  const named = system.actorInCluster('total', Total);
+  await pass();
+  const told = link.last(FrameKind.behaviour);
+  link.receive(FrameKind.behaviour, told);
+  const name = { payload: link.last(FrameKind.seek).payload, fromLow: told.number };
+  link.receive(FrameKind.located, { ...name, ...far(3), detail: 1 });
+  link.receive(FrameKind.pause, far(3));
+  named.tell.add({ by: 1 });
+  await pass();
+  link.receive(FrameKind.located, { ...name, ...far(4), detail: 2 });
+  void system.leave();
+  await pass();
+  expect([tellsOf(link).map(({ low }) => low), leave.mock.calls.length]).toEqual([[4], 1]);
 });

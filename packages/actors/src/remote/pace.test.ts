@@ -1,5 +1,5 @@
 import { virtualTime } from '@ganglion/runtime/testing';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { Pace } from './pace.js';
 
 test.each([[0, 1_000], [0.25, 65]])(
@@ -8,7 +8,8 @@ test.each([[0, 1_000], [0.25, 65]])(
     const time = virtualTime();
     const order: number[] = [];
     const clock = { ...time.clock, monotonicMs: () => order.length * eachMs };
-    const pace = new Pace({ clock, timers: time.timers });
+    const sleep = vi.fn<(ms: number) => Promise<void>>((ms) => time.timers.sleep(ms));
+    const pace = new Pace({ clock, timers: { ...time.timers, sleep } });
     const call = (n: number): void => void pace.turn().then(() => order.push(n));
     for (let n = 0; n < 1_000; n += 1) call(n);
     await new Promise(setImmediate);
@@ -16,5 +17,6 @@ test.each([[0, 1_000], [0.25, 65]])(
     call(1_000);
     await time.run(100);
     expect(order).toEqual([...Array(1_001).keys()]);
+    expect(sleep.mock.calls.length).toBeLessThanOrEqual(clock.monotonicMs() / 10);
   },
 );

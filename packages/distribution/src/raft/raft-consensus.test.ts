@@ -666,11 +666,11 @@ it('CONSENSUS-1: a member that was just removed hears of its command', async () 
 });
 
 it('WINDOW-1: a backlog goes on as room is made, without waiting for ticks', async () => {
-  const { member, leader, time } = await founded(['a']);
-  await leader();
+  const { member, leader, time } = await founded(THREE);
+  const follower = member(await leader() === 'a' ? 'b' : 'a');
   const epochs: number[] = [];
   for (let n = 0; n < 4_000; n += 1) {
-    void member('a').lease(`${n}`).then(({ epoch }) => epochs.push(epoch));
+    void follower.lease(`${n}`).then(({ epoch }) => epochs.push(epoch));
   }
   await time.run(TICK_MS / 2);
   expect(epochs).toEqual(Array.from({ length: 4_000 }, (_, n) => n + 1));

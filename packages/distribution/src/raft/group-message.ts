@@ -9,6 +9,7 @@ import type { RaftMessage } from './contract.js';
 import { commandForm, entryForm, snapshotForm } from './forms.js';
 import { inParts } from './in-parts.js';
 import { raftNodeDefaults } from './options.js';
+import { sizeOf } from './raft-log.js';
 
 /** Raft's messages, and what a leader is asked for. */
 export type GroupMessage =
@@ -21,7 +22,20 @@ export type GroupMessage =
       readonly change: MemberChange;
       /** Up to where its sender has applied the log, and found it not done. */
       readonly index: number;
-    };
+    }
+  /** A large answer to a fetch is right behind this (SOURCE-2). */
+  | { readonly kind: 'coming'; readonly from: string; readonly to: string; readonly bytes: number };
+
+/** Smaller answers to a fetch take less time than their receivers wait in any case. */
+const COMING_BYTES_MIN = 131_072;
+
+/** What has to go before a message, if anything. */
+export function noticeOf(message: RaftMessage): GroupMessage | undefined {
+  if (message.kind !== 'fetched') return undefined;
+  const { from, to, snapshot, entries } = message;
+  const size = entries.reduce((sum, entry) => sum + sizeOf(entry), snapshot?.data.length ?? 0);
+  return size < COMING_BYTES_MIN ? undefined : { kind: 'coming', from, to, bytes: size };
+}
 
 /** Of the commands in one message. In an entry, the smallest takes twice its bytes. */
 export function partBytesOf({ frameBytesMax }: Transport): number {
@@ -71,6 +85,7 @@ const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
   },
   submit: { to: text, commands: listOf(bytes) },
   change: { to: text, change: changeForm, index: count },
+  coming: { from: text, to: text, bytes: count },
 });
 
 export function encodeMessage(message: GroupMessage, to?: ByteWriter): Uint8Array {

@@ -21,7 +21,7 @@ import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js'
 import { Electorate } from './electorate.js';
 import { commandForm, encodeGroup, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
-import { decodeMessage, encodeMessage, submitsOf } from './group-message.js';
+import { decodeMessage, encodeMessage, noticeOf, submitsOf } from './group-message.js';
 import type { Effect } from './group-state.js';
 import { GroupState } from './group-state.js';
 import { HeldLeases } from './held-leases.js';
@@ -82,7 +82,7 @@ export class RaftConsensus implements Consensus {
     // A leader may yet answer reads of earlier starts: their numbers are far from these.
     const lastRead = random.fork(`reads of boot ${boot}`).u32() * 2 ** 20;
     this.#reads = new Reads(lastRead, options.pendingMax);
-    this.#source = new Source({ random: random.fork('source'), contacts: () => this.#contacts() });
+    this.#source = new Source({ id, random: random.fork('source'), contacts: options.contacts });
     this.#electorate = new Electorate(id, options.isAlive);
     this.#held = new HeldLeases(clock, (ticket, epoch) => this.#submissions.grant(ticket, epoch));
     this.#history = new History(options);
@@ -102,7 +102,7 @@ export class RaftConsensus implements Consensus {
       witness: options.witness,
       snapshotBytes: options.snapshotBytes,
       snapshotEntries: options.snapshotEntries,
-      send: (message) => this.#links.send(message.to, message),
+      send: (message) => this.#send(message),
       apply: (entries) => this.#applyAll(entries),
       restore: (snapshot) => this.#restore(snapshot),
       confirmed: ({ read, index }) => this.#reads.confirm(read, index, this.#applied),
@@ -247,21 +247,16 @@ export class RaftConsensus implements Consensus {
 
   /** Gets the log from another node where no leader sends it. */
   #fetch(): void {
-    const isWaiting = this.#isWaiting();
+    const isWaiting =
+      this.#submissions.isWaiting || this.#reads.size + this.#changes.waiting.length > 0;
     const source = this.#source.next(this.members(), isWaiting);
     if (source !== undefined) this.#node.fetch(source, isWaiting);
   }
 
-  #isWaiting(): boolean {
-    return this.#submissions.isWaiting || this.#reads.size + this.#changes.waiting.length > 0;
-  }
-
-  /** No leader tells a member of its removal: who waits for anything asks the others. */
-  #contacts(): readonly string[] {
-    const { id, contacts } = this.#options;
-    const known = contacts();
-    if (known.length > 0 || !this.#isWaiting()) return known;
-    return this.members().filter((member) => member !== id);
+  #send(message: RaftMessage): void {
+    const notice = noticeOf(message);
+    if (notice !== undefined) this.#links.send(message.to, notice);
+    this.#links.send(message.to, message);
   }
 
   #pass(leader: string, commands: readonly Uint8Array[]): void {
@@ -292,6 +287,7 @@ export class RaftConsensus implements Consensus {
   #receive(message: GroupMessage): void {
     if (message.to !== this.#options.id || this.#stopped !== undefined) return;
     if (message.kind === 'change') this.#requestChange(message.change, message.index);
+    else if (message.kind === 'coming') this.#source.coming(message.from, message.bytes);
     else if (message.kind !== 'submit') this.#step(message);
     else if (this.#node.status.role === 'leader') {
       this.#node.announce(); // its sender is not to be spared what it waits for

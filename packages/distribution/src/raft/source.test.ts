@@ -5,7 +5,7 @@ import { Source } from './source.js';
 const MEMBERS = ['a', 'b', 'c'];
 
 function sourceOf(contacts: string[]): { source: Source; pass: (ticks: number) => void } {
-  const source = new Source({ random: seededRandom(1), contacts: () => contacts });
+  const source = new Source({ id: 'own', random: seededRandom(1), contacts: () => contacts });
   const pass = (ticks: number): void => {
     for (let tick = 0; tick < ticks; tick += 1) source.tick();
   };
@@ -30,7 +30,7 @@ it('asks a member again and again, at once while calls wait or there is more', (
 it('asks another when one is silent or knows no leader, any node if it knows no member', () => {
   const contacts: string[] = [];
   const { source, pass } = sourceOf(contacts);
-  expect(source.next(MEMBERS, true)).toBeUndefined();
+  expect(source.next(MEMBERS, false)).toBeUndefined();
   contacts.push('x');
   expect(source.next(MEMBERS, true)).toBe('x');
   contacts.push('a', 'b', 'c');
@@ -67,4 +67,32 @@ it('SOURCE-1: asks only members while some answers know a leader', () => {
     expect(source.next(MEMBERS, true)).toBe('a');
     source.answered('a', times % 3 === 0, false);
   }
+});
+
+it('without contacts, asks another member while calls wait', () => {
+  const { source } = sourceOf([]);
+  expect(source.next(['own'], true)).toBeUndefined();
+  expect(source.next(['own', 'a'], true)).toBe('a');
+});
+
+it('SOURCE-2: waits by the size of what is coming, for that one answer', () => {
+  const { source, pass } = sourceOf(['a']);
+  source.next(MEMBERS, true);
+  source.coming('a', 2 ** 20);
+  source.coming('b', 2 ** 24);
+  const asked = [41, 1, 9, 1].map((ticks) => {
+    pass(ticks);
+    return source.next(MEMBERS, true);
+  });
+  expect(asked).toEqual([undefined, 'a', undefined, 'a']);
+});
+
+it('SOURCE-2: does not wait for a sender that is lost', () => {
+  const contacts = ['a'];
+  const { source, pass } = sourceOf(contacts);
+  source.next(MEMBERS, true);
+  source.coming('a', 2 ** 24);
+  pass(10);
+  contacts[0] = 'b';
+  expect(source.next(MEMBERS, true)).toBe('b');
 });

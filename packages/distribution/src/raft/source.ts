@@ -4,10 +4,13 @@ import type { Random } from '@ganglion/runtime/contract';
 const PAUSE_TICKS = 5;
 /** For an answer, until another node is asked. */
 const PATIENCE_TICKS = 10;
+/** The slowest way of a large answer that is waited for: 650 kB a second by default. */
+const TICK_BYTES_MIN = 32_768;
 /** Answers in a row without a leader, after which any node is asked once. */
 const UNLED_MAX = 4;
 
 export interface SourceParts {
+  readonly id: string;
   readonly random: Random;
   /** Ids of nodes that answer, as far as this one knows. */
   readonly contacts: () => readonly string[];
@@ -18,6 +21,8 @@ export interface SourceParts {
  *
  * SOURCE-1: while the members know no leader, now and then any node is asked. The group may have
  *   gone on without those whom this node takes for it, and they may be asking each other.
+ * SOURCE-2: an answer that is said to be coming has time by its size, as long as its sender is a
+ *   contact. Another question would bring a copy, behind which all later answers wait.
  */
 export class Source {
   readonly #parts: SourceParts;
@@ -27,6 +32,8 @@ export class Source {
   #hasMore = false;
   /** Since the last question. */
   #ticks = PAUSE_TICKS;
+  /** For the answer to that question. */
+  #patience = PATIENCE_TICKS;
   /** Answers since one knew a leader. */
   #unled = 0;
 
@@ -48,17 +55,24 @@ export class Source {
       ? isWaiting || this.#hasMore || this.#ticks >= PAUSE_TICKS
       : this.#ticks >= PATIENCE_TICKS;
     if (!isDue) return undefined;
-    const { random, contacts } = this.#parts;
-    const known = contacts();
+    const known = this.#contacts(members, isWaiting);
+    const isComing = !this.#isAnswered && this.#ticks < this.#patience;
+    if (isComing && known.some((id) => id === this.#asked)) return undefined;
     const knownMembers = known.filter((id) => members.includes(id));
     const isInDoubt = this.#unled > 0 && this.#unled % UNLED_MAX === 0;
     const choice = knownMembers.length > 0 && !isInDoubt ? knownMembers : known;
     if (choice.length === 0) return undefined;
     const isKept = this.#isAnswered && this.#asked !== undefined && choice.includes(this.#asked);
-    if (!isKept) this.#asked = choice[random.below(choice.length)];
+    if (!isKept) this.#asked = choice[this.#parts.random.below(choice.length)];
     this.#isAnswered = false;
     this.#ticks = 0;
+    this.#patience = PATIENCE_TICKS;
     return this.#asked;
+  }
+
+  /** A node has begun to send an answer of so many bytes. */
+  coming(from: string, bytes: number): void {
+    if (from === this.#asked) this.#patience += bytes / TICK_BYTES_MIN;
   }
 
   /**
@@ -71,5 +85,12 @@ export class Source {
     this.#hasMore = hasMore;
     this.#unled = isLed ? 0 : this.#unled + 1;
     if (!isLed) this.#asked = undefined;
+  }
+
+  /** No leader tells a member of its removal: who waits for anything asks the others. */
+  #contacts(members: readonly string[], isWaiting: boolean): readonly string[] {
+    const { id, contacts } = this.#parts;
+    const known = contacts();
+    return known.length > 0 || !isWaiting ? known : members.filter((member) => member !== id);
   }
 }

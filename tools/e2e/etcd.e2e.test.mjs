@@ -146,6 +146,21 @@ describe.skipIf(isAbsent)('etcd()', () => {
     expect(await reading).toEqual(['0', '1', '2', '3', '4', '5', '6']);
   });
 
+  it('FEED-1: goes on when what was missed is too large for one message', async () => {
+    // With so long a lease no connection counts as silent.
+    const times = { leaseMs: 600_000, requestMs: 20_000 };
+    const group = { prefix: newPrefix(), founders: ['a', 'b'], ...times };
+    const { url, cut, heal } = await link(servers.endpoints[0]);
+    const away = await node('a', { endpoints: [url], retryMs: 20, ...group });
+    const present = await node('b', group);
+    await away.read();
+    cut();
+    for (let count = 0; count < 110; count++) await present.propose(new Uint8Array(500_000));
+    heal();
+    await away.read();
+    expect(away.status().committedIndex).toBe(110);
+  });
+
   it('hears of the end of a lease that was the very revision of a compaction', async () => {
     const group = { prefix: newPrefix(), founders: ['a', 'b'] };
     const { url, cut, heal } = await link(servers.endpoints[0]);

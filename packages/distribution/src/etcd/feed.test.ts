@@ -3,7 +3,7 @@ import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it, vi } from 'vitest';
 import { Feed } from './feed.js';
 import type { FeedOptions } from './feed.js';
-import { OUT_OF_RANGE } from './gateway.js';
+import { OUT_OF_RANGE, RESOURCE_EXHAUSTED } from './gateway.js';
 import type { Answer, Stream } from './gateway.js';
 import { base64 } from './group-keys.js';
 import { GroupView } from './group-view.js';
@@ -37,8 +37,8 @@ class Wire implements Stream {
     return this.#isClosed;
   }
 
-  async write(result: object | undefined): Promise<void> {
-    this.#waiting.push({ result });
+  async write(result: object | undefined, error?: object): Promise<void> {
+    this.#waiting.push({ result, error });
     this.#wake();
     await eventLoopTurn();
   }
@@ -110,7 +110,7 @@ it('replaces a connection that is silent, and goes on at the next change', async
   await time.run(1);
   const second = await tick();
   expect([first.isClosed, second.from, view.history.length]).toEqual([true, '8', 1]);
-  await second.write({ events: [{ kv: command(1, 8) }], fragment: true });
+  await second.write({ events: [{ kv: command(1, 8) }] });
   expect(view.revision).toBe(8);
 });
 
@@ -193,4 +193,25 @@ it('closes a connection that comes after its own end', async () => {
   const coming = tick();
   feed.close();
   expect((await coming).isClosed).toBe(true);
+});
+
+it.for(['code', 'grpc_code'])('FEED-1: reads all keys at the %s for too much', async (name) => {
+  let keys = [group(0, 5)];
+  const { tick, view } = await following(() => keys);
+  const wire = await tick();
+  keys = [command(1, 5), group(1, 5)];
+  await wire.write(undefined, { [name]: RESOURCE_EXHAUSTED });
+  expect(view.history.length).toBe(1);
+});
+
+it('FEED-1: reads all keys when two connections have not brought a change', async () => {
+  let keys = [group(0, 5)];
+  const { time, tick, view } = await following(() => keys);
+  await tick();
+  keys = [command(1, 8), group(1, 8)];
+  for (const length of [0, 1]) {
+    await time.run(SILENCE_MS);
+    await tick();
+    expect(view.history.length).toBe(length);
+  }
 });

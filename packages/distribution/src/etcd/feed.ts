@@ -2,9 +2,13 @@
  * Keeps a view of the group up to date: all keys at first, then every change of them. A connection
  * that is lost goes on at the next change; where etcd has compacted that, or a change is missing,
  * all keys are read again.
+ *
+ * FEED-1: changes come whole. To cut them into fragments takes etcd the square of their number:
+ *   minutes for the end of a session with 60,000 claims. Where they are too large for a message, or
+ *   a new connection has not brought them either, all keys are read again.
  */
 import type { Clock } from '@ganglion/runtime/contract';
-import { OUT_OF_RANGE } from './gateway.js';
+import { OUT_OF_RANGE, RESOURCE_EXHAUSTED } from './gateway.js';
 import type { Answer, Gateway, Stream } from './gateway.js';
 import { allBelow, changeOf } from './group-keys.js';
 import type { Change, KeyValue } from './group-keys.js';
@@ -22,11 +26,11 @@ interface Keys {
 
 /** A message of a watch; one that has failed has no `result`. */
 interface Watched {
+  /** Its code has either name, by the version of etcd. */
+  readonly error?: { readonly code?: number; readonly grpc_code?: number };
   readonly result?: {
     readonly canceled?: boolean;
     readonly compact_revision?: string;
-    /** More of the last revision follows. */
-    readonly fragment?: boolean;
     readonly events?: readonly { readonly type?: string; readonly kv: KeyValue }[];
   };
 }
@@ -55,6 +59,8 @@ export class Feed {
   /** Whether the last message was a refusal. */
   #isRefused = false;
   #lastMs = 0;
+  /** Of the group, as etcd has told it at the last silence. */
+  #dueRevision = 0;
   #isClosed = false;
 
   constructor(options: FeedOptions) {
@@ -89,11 +95,10 @@ export class Feed {
 
   /** Follows the changes, if it does not, and leaves a connection that may be dead. */
   tick(): void {
-    const { prefix, gateway, view, clock, silenceMs, failed } = this.#options;
+    const { gateway, clock, silenceMs, failed } = this.#options;
     const isSilent = clock.monotonicMs() >= this.#lastMs + silenceMs;
     if (this.#stream !== undefined && (isSilent || this.#stream.endpoint !== gateway.endpoint)) {
-      // A member of etcd that is frozen or cut off is left only when a call is lost there.
-      if (isSilent) groupRevisionSince(gateway, prefix, view).catch(failed);
+      if (isSilent) this.#doubt().catch(failed);
       this.#isReplaced = true;
       this.#stream.close();
     }
@@ -103,6 +108,14 @@ export class Feed {
   close(): void {
     this.#isClosed = true;
     this.#stream?.close();
+  }
+
+  /** A member of etcd that is frozen or cut off is left only when a call is lost there. */
+  async #doubt(): Promise<void> {
+    const { prefix, gateway, view } = this.#options;
+    this.#isBehind ||= view.revision < this.#dueRevision;
+    const answer = await groupRevisionSince(gateway, prefix, view);
+    if (answer.kind === 'done') this.#dueRevision = answer.body;
   }
 
   async #follow(): Promise<void> {
@@ -126,9 +139,8 @@ export class Feed {
     // Not from the next: were that the revision of a compaction, etcd 3.4.23 would leave out its
     // deletions and not say so.
     const range = { ...allBelow(prefix), start_revision: String(view.revision) };
-    const request = { create_request: { ...range, fragment: true } };
     this.#lastMs = clock.monotonicMs();
-    const stream = await gateway.stream('/v3/watch', request);
+    const stream = await gateway.stream('/v3/watch', { create_request: range });
     this.#stream = stream;
     if (this.#isClosed) stream?.close();
     for await (const message of stream?.messages ?? []) {
@@ -147,17 +159,18 @@ export class Feed {
   }
 
   /** Whether more can follow. */
-  #take({ result }: Watched): boolean {
+  #take({ result, error }: Watched): boolean {
     const { prefix, view, clock, changed } = this.#options;
     this.#lastMs = clock.monotonicMs();
     if (result === undefined || result.canceled === true) {
-      this.#isBehind = result?.compact_revision !== undefined;
+      const isTooLarge = (error?.code ?? error?.grpc_code) === RESOURCE_EXHAUSTED;
+      this.#isBehind = isTooLarge || result?.compact_revision !== undefined;
       return false;
     }
-    const { events = [], fragment = false } = result;
+    const { events = [] } = result;
     const changes = events.map(({ type, kv }) => changeOf(prefix, kv, type === 'DELETE'))
       .filter(({ revision }) => revision > view.revision);
-    view.apply(changes, fragment);
+    view.apply(changes);
     if (changes.length > 0) changed();
     this.#isBehind = view.hasGap;
     return !view.hasGap;

@@ -212,8 +212,10 @@ export class Gateway {
     async function* messages(): AsyncGenerator<unknown, void> {
       try {
         for await (const line of linesOf(await response)) yield JSON.parse(line);
-      } catch {
-        leave();
+      } catch (error) {
+        // As gRPC tells of a message that is too large.
+        if (error instanceof RangeError) yield { error: { code: RESOURCE_EXHAUSTED } };
+        else leave();
       }
     }
     return { endpoint, messages: messages(), close };

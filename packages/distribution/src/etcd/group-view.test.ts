@@ -26,11 +26,10 @@ const commandsOf = ({ history }: GroupView): readonly string[] => (
 it('CONSENSUS-2: takes every command once, whatever comes twice or was missed', () => {
   const seen = view();
   seen.load([change(3, commandKey(1), 'a'), group(3, 1)], 3);
-  seen.apply([change(4, commandKey(2), 'b'), change(4, commandKey(3), 'c')], true);
-  expect(seen.revision).toBe(3);
+  seen.apply([change(4, commandKey(2), 'b'), change(4, commandKey(3), 'c')]);
   expect(seen.group.commands).toBe(1);
   const again = [change(4, commandKey(2), 'b'), change(4, commandKey(3), 'c'), group(4, 3)];
-  seen.apply(again, false);
+  seen.apply(again);
   expect(seen.revision).toBe(4);
   expect(commandsOf(seen)).toEqual(['1:a', '2:b', '3:c']);
   const later = [3, 4, 5].map((n) => change(n + 4, commandKey(n), `${n}`));
@@ -49,9 +48,9 @@ it('CONSENSUS-2: goes on after a gap with what is still there', () => {
 it('knows that a command was missed', () => {
   const seen = view();
   seen.load([change(3, commandKey(1), 'a'), group(3, 1)], 3);
-  seen.apply([change(4, commandKey(2), 'b')], true);
+  seen.apply([change(4, commandKey(2), 'b')]);
   expect(seen.hasGap).toBe(false);
-  seen.apply([group(4, 2), change(6, commandKey(4), 'd'), group(6, 4)], false);
+  seen.apply([group(4, 2), change(6, commandKey(4), 'd'), group(6, 4)]);
   expect(seen.hasGap).toBe(true);
   seen.load([2, 3, 4].map((n) => change(n, commandKey(n), `${n}`)).concat(group(6, 4)), 6);
   expect(seen.hasGap).toBe(false);
@@ -65,7 +64,7 @@ it('CONSENSUS-4: the oldest claim on a name is first, and the next follows it', 
   );
   seen.load([claim(4, 'x'), claim(5, 'y'), claim(6, 'x'), group(6, 0, 6)], 6);
   expect([seen.claimsOn('x'), seen.claimsOn('y')]).toEqual([[4, 6], [5]]);
-  seen.apply([change(7, claimKey(4)), change(7, claimKey(5))], false);
+  seen.apply([change(7, claimKey(4)), change(7, claimKey(5))]);
   expect([seen.claimsOn('x'), seen.claimsOn('y')]).toEqual([[6], []]);
   expect(seen.claim(6)).toEqual({ epoch: 6, name: 'x', member: 'a', session: '0' });
 });
@@ -76,7 +75,7 @@ it('knows members by ids of any characters, and keeps what they had done', () =>
   const member = { isMember: true, boot: '7', done: 3 };
   seen.load([group(3, 0), change(3, memberKey(id), member)], 3);
   expect(seen.members()).toEqual([id]);
-  seen.apply([change(4, memberKey(id), { ...member, isMember: false })], false);
+  seen.apply([change(4, memberKey(id), { ...member, isMember: false })]);
   expect(seen.members()).toEqual([]);
   expect(seen.member(id).done).toBe(3);
 });
@@ -97,5 +96,5 @@ it('DISTRIBUTION_PREFIX_IN_USE: the group was deleted', () => {
   seen.load([group(3, 0)], 3);
   const gone = expect.objectContaining({ code: 'DISTRIBUTION_PREFIX_IN_USE' }) as Error;
   expect(() => seen.load([], 4)).toThrow(gone);
-  expect(() => seen.apply([change(4, GROUP)], false)).toThrow(gone);
+  expect(() => seen.apply([change(4, GROUP)])).toThrow(gone);
 });

@@ -37,6 +37,7 @@ export class GroupView {
   readonly #claims = new Map<number, Claim>();
   readonly #names = new Map<string, number[]>();
   readonly #turns = new Map<string, number>();
+  #touched = new Set<number>();
   #group: Omit<GroupText, 'ganglion'> & { readonly revision: number } = NOTHING;
   #revision = 0;
 
@@ -79,6 +80,13 @@ export class GroupView {
     return this.#names.get(name) ?? [];
   }
 
+  /** Epochs since the last call, among them of all claims that have ended or become the first. */
+  takeTouched(): ReadonlySet<number> {
+    const touched = this.#touched;
+    this.#touched = new Set();
+    return touched;
+  }
+
   /** Who is in line to write, and since which revision; the first first. */
   line(): readonly (readonly [id: string, place: number])[] {
     return [...this.#turns].toSorted(([, a], [, b]) => a - b);
@@ -93,6 +101,7 @@ export class GroupView {
     const isGone = changes.length > 0 || this.#group.revision > 0;
     if (group === undefined && isGone) throw this.#refusal(changes[0]?.key ?? GROUP);
     this.#members.clear();
+    for (const epoch of this.#claims.keys()) this.#touched.add(epoch);
     this.#claims.clear();
     this.#names.clear();
     this.#turns.clear();
@@ -106,13 +115,13 @@ export class GroupView {
   }
 
   /**
-   * Takes what has changed since, in order; of the last revision perhaps only a part.
+   * Takes what has changed since, in order: whole revisions.
    * @throws DistributionError DISTRIBUTION_PREFIX_IN_USE
    */
-  apply(changes: readonly Change[], isPartial: boolean): void {
+  apply(changes: readonly Change[]): void {
     for (const change of changes) this.#take(change);
     const last = changes.at(-1);
-    if (last !== undefined) this.#revision = isPartial ? last.revision - 1 : last.revision;
+    if (last !== undefined) this.#revision = last.revision;
   }
 
   #take(change: Change): void {
@@ -130,6 +139,7 @@ export class GroupView {
       else this.#turns.set(id, change.revision);
     } else if (folder === 'claims') {
       const epoch = numberOf(key);
+      this.#touched.add(epoch);
       this.#dropClaim(epoch);
       if (value === undefined) return;
       const claim = JSON.parse(value.toString()) as ClaimText;
@@ -149,6 +159,7 @@ export class GroupView {
     if (claim === undefined) return;
     this.#claims.delete(epoch);
     const others = this.claimsOn(claim.name).filter((each) => each !== epoch);
+    if (others[0] !== undefined) this.#touched.add(others[0]);
     if (others.length === 0) this.#names.delete(claim.name);
     else this.#names.set(claim.name, others);
   }

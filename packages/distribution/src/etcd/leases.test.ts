@@ -19,7 +19,7 @@ function scene(waitersMax = 9) {
   };
   const session = { grant: grantOf('first') };
   const write = (epoch: number, value: Buffer | undefined): void =>
-    view.apply([{ key: claimKey(epoch), value, session: session.grant.id, revision: 1 }], false);
+    view.apply([{ key: claimKey(epoch), value, session: session.grant.id, revision: 1 }]);
   let epochs = 0;
   const claim = (name: string, member: string): number => {
     write(epochs += 1, Buffer.from(JSON.stringify({ name, member })));
@@ -38,7 +38,7 @@ function scene(waitersMax = 9) {
     session.grant.end();
     session.grant = grantOf('second');
   };
-  return { time, session, leases, claim, look, loseSession };
+  return { time, view, session, leases, claim, look, loseSession };
 }
 
 it('CLUSTER-C6: a claim of a session that is over is not held, but made again', async () => {
@@ -96,4 +96,23 @@ it('a release that is under way ends with the node', async () => {
   const released = (await lease).release();
   leases.end(new DistributionError('DISTRIBUTION_STOPPED', 'stopped'));
   await expect(released).resolves.toBeUndefined();
+});
+
+it('a change is no reason to look at claims that it does not concern', async () => {
+  const { view, leases, look } = scene();
+  const all = Array.from({ length: 200 }, (_, n) => leases.acquire(`${n >> 1}`, undefined));
+  await look();
+  await look();
+  const looking = vi.spyOn(view, 'claim');
+  await look(1);
+  expect([(await all[1])?.isHeld(), looking.mock.calls]).toEqual([true, [[1], [2]]]);
+});
+
+it('a lease is lost whose claim is not among all keys', async () => {
+  const { view, leases, look } = scene();
+  const lease = leases.acquire('x', undefined);
+  await look();
+  view.load([], 2);
+  await look();
+  expect((await lease).isHeld()).toBe(false);
 });

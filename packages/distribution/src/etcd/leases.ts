@@ -43,6 +43,8 @@ export class Leases {
   readonly #claims = new Map<number, Claim>();
   /** Those that are released, until the group knows. */
   readonly #released = new Map<number, () => void>();
+  /** Epochs that the next check looks at, whatever has changed. */
+  readonly #unsettled = new Set<number>();
   #isStanding = false;
 
   constructor(options: LeasesOptions) {
@@ -98,28 +100,10 @@ export class Leases {
     });
   }
 
-  /** The view has changed. */
+  /** The view or the session has changed. Takes no time for claims that this does not concern. */
   check(): void {
-    const { view, session } = this.#options;
-    const { grant } = session;
-    for (const [epoch, claim] of this.#claims) {
-      const { name, held } = claim;
-      const seen = view.claim(epoch);
-      if (seen === undefined) {
-        // Its session is over. What was not held yet is claimed again.
-        this.#claims.delete(epoch);
-        if (claim.grant === undefined) this.#claim(claim);
-        else if (name === LEADER) this.#isStanding = false;
-      } else if (claim.grant === undefined && view.claimsOn(name)[0] === epoch
-        && seen.session === grant?.id && grant.isValid) {
-        claim.grant = grant;
-        held(epoch, grant);
-      }
-    }
-    for (const [epoch, resolve] of this.#released) if (view.claim(epoch) === undefined) {
-      this.#released.delete(epoch);
-      resolve();
-    }
+    for (const epoch of this.#options.view.takeTouched()) this.#unsettled.add(epoch);
+    for (const epoch of this.#unsettled) if (this.#settle(epoch)) this.#unsettled.delete(epoch);
     this.tick();
   }
 
@@ -137,6 +121,29 @@ export class Leases {
     this.#released.clear();
   }
 
+  /** False for a claim that waits for nothing but its session. */
+  #settle(epoch: number): boolean {
+    const { view, session: { grant } } = this.#options;
+    const claim = this.#claims.get(epoch);
+    const seen = view.claim(epoch);
+    if (seen === undefined) {
+      this.#released.get(epoch)?.();
+      this.#released.delete(epoch);
+    }
+    if (claim === undefined) return true;
+    if (seen === undefined) {
+      // Its session is over. What was not held yet is claimed again.
+      this.#claims.delete(epoch);
+      if (claim.grant === undefined) this.#claim(claim);
+      else if (claim.name === LEADER) this.#isStanding = false;
+    } else if (claim.grant === undefined && view.claimsOn(claim.name)[0] === epoch) {
+      if (seen.session !== grant?.id || !grant.isValid) return false;
+      claim.grant = grant;
+      claim.held(epoch, grant);
+    }
+    return true;
+  }
+
   #claim(claim: Claim, claimed: () => void = () => undefined): void {
     const { waitersMax, view, submit } = this.#options;
     submit({ kind: 'claim', name: claim.name }, (result) => {
@@ -152,6 +159,7 @@ export class Leases {
         return;
       }
       this.#claims.set(result, claim);
+      this.#unsettled.add(result);
       claim.epoch = result;
       if (claim.signal?.aborted === true) this.#cancel(claim);
       claimed();

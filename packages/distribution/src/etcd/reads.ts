@@ -74,7 +74,8 @@ export class Reads {
     this.#isBusy = false;
     if (answer === undefined || answer.kind === 'lost') return;
     if (answer.kind === 'refused') {
-      this.#reads = this.#reads.filter((read) => !asking.includes(read));
+      const refused = new Set(asking);
+      this.#reads = this.#reads.filter((read) => !refused.has(read));
       for (const { reject } of asking) reject(refusal(prefix, answer.reason));
     } else {
       for (const read of asking) read.revision = answer.body;

@@ -8,8 +8,7 @@ function line() {
   const time = virtualTime();
   const view = new GroupView('/g', { retainedMax: 9, retainedBytesMax: 99 });
   const see = (id: string, revision: number, isIn = true): void => view.apply(
-    [{ key: turnKey(id), value: isIn ? Buffer.alloc(0) : undefined, revision, session: '1' }],
-    false);
+    [{ key: turnKey(id), value: isIn ? Buffer.alloc(0) : undefined, revision, session: '1' }]);
   return { time, see, turns: new Turns('a', view, time.clock) };
 }
 

@@ -83,6 +83,7 @@ const CASES: readonly Case[] = [
   ['remote', 'count', ['throughput'], /^sum 199990000$/],
   ['remote', 'pingpong', ['round_trip'], /^count 200$/],
   ['remote', 'bulk', ['bandwidth'], /^sum 2430$/],
+  ['remote', 'scatter', ['throughput'], /^sum 1999000$/],
   ['train', 'mlp', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
   ['train', 'chargpt', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
   ['train', 'gpt2-124m', ['throughput'], /^weights [\da-f]{16}$/],

@@ -2,8 +2,8 @@
  * Frames on their way out, put together: the small ones that one callback sends to a node travel as
  * one, so that what a frame costs on its way is paid once for many.
  *
- * PACK-1: one node's pack is open at a time, and whatever else is sent to the node closes it first,
- *   so the frames for a node keep their order.
+ * PACK-1: a pack is open for one node at a time, and whatever else is sent to the node closes it
+ *   first, so the frames for a node keep their order.
  */
 import { bytePool } from '@ganglion/runtime';
 import { ActorsError, textOf } from '../errors.js';

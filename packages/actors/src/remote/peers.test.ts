@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ClusterSeat } from '../contract/cluster.js';
+import { FrameKind } from './frame.js';
 import type { Peer } from './peer.js';
 import { GONE_MAX, Peers } from './peers.js';
 
@@ -12,4 +13,15 @@ test('of the nodes that are gone the last are remembered, however many ids come 
   pass('again', 4);
   for (let n = 1; n < GONE_MAX; n++) pass(`pod ${n}`, 4 + n);
   expect([3, 4, 5].map((number) => peers.isGone(number))).toEqual([false, true, true]);
+});
+
+test('frames for nodes in turn travel as one for each', () => {
+  const sent: string[] = [];
+  const send: ClusterSeat['send'] = (to) => void sent.push(to);
+  const peers = new Peers({ id: 'a', number: 1, send } as ClusterSeat, () => undefined);
+  const others = ['b', 'c'].map((id, at) => peers.meet({ id, number: 2 + at, state: 'alive' }));
+  for (let number = 0; number < 100; number++) others[number % 2]?.send(FrameKind.tell, { number });
+  expect([peers.isPacking, sent]).toEqual([true, []]);
+  peers.flush();
+  expect([peers.isPacking, sent]).toEqual([false, ['b', 'c']]);
 });

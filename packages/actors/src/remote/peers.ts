@@ -8,12 +8,16 @@ import type { PeerParts } from './peer.js';
 
 /** Nodes that are remembered when they are gone; an earlier one is a stranger (STRANGER-1). */
 export const GONE_MAX = 1_024;
+/** So many nodes have a pack of their own, in which frames for them gather side by side. */
+const PACKS_MAX = 64;
 
 /** See the file's header. */
 export class Peers {
   /** This node, for requests that name it. */
   readonly self: Peer;
-  readonly #parts: PeerParts;
+  readonly #parts: Omit<PeerParts, 'pack'>;
+  readonly #packs: Pack[] = [];
+  #made = 0;
   readonly #byId = new Map<string, Peer>();
   /** The last one of each id that is gone, for what a link still gives back. */
   readonly #gone = new Map<string, Peer>();
@@ -27,10 +31,8 @@ export class Peers {
       this.#looped.push({ frames, attachment });
       look();
     };
-    this.#parts = { seat, pack: new Pack(), onFull: look };
-    this.self = new Peer(
-      { ...this.#parts, seat: { send, bufferedBytes: () => 0 } }, { id, number, state: 'alive' },
-    );
+    this.#parts = { seat, onFull: look };
+    this.self = this.#make({ id, number, state: 'alive' }, { send, bufferedBytes: () => 0 });
     this.#byId.set(id, this.self);
   }
 
@@ -40,12 +42,12 @@ export class Peers {
 
   /** True while frames wait for others to travel with them. */
   get isPacking(): boolean {
-    return this.#parts.pack.isOpen;
+    return this.#packs.some(({ isOpen }) => isOpen);
   }
 
   /** Sends what waits for others to travel with it. */
   flush(): void {
-    this.#parts.pack.close();
+    for (const pack of this.#packs) pack.close();
   }
 
   /** True while frames wait that this node has sent to itself. */
@@ -77,7 +79,7 @@ export class Peers {
     const known = this.#byId.get(id);
     const isKnown = known?.number === number;
     if (!isKnown && state === 'gone') return undefined;
-    const peer = isKnown ? known : new Peer(this.#parts, neighbour);
+    const peer = isKnown ? known : this.#make(neighbour, this.#parts.seat);
     peer.state = state;
     this.#byId.set(id, peer);
     this.#all = undefined;
@@ -99,5 +101,10 @@ export class Peers {
   addressee(id: string, { high }: IdWords): Peer | undefined {
     const known = [this.#byId.get(id), this.#gone.get(id)];
     return known.find((peer) => peer?.number === high >>> 16) ?? known[0];
+  }
+
+  #make(neighbour: Neighbour, seat: PeerParts['seat']): Peer {
+    const pack = this.#packs[this.#made++ % PACKS_MAX] ??= new Pack();
+    return new Peer({ ...this.#parts, seat, pack }, neighbour);
   }
 }

@@ -1,4 +1,4 @@
-/** The other node; ends with the process that made it. Argument: its `NodeOptions`. */
+/** Another node; ends with the process that made it. Argument: its `NodeOptions`. */
 import { createNode } from '@ganglion/app';
 import type { NodeOptions } from '@ganglion/app';
 import { failOnLoss } from './fail-on-loss.js';

@@ -1,4 +1,4 @@
-/** Suite remote: actors of two processes on loopback TCP. */
+/** Suite remote: actors of several processes on loopback TCP. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type {
@@ -114,8 +114,22 @@ const CASES: readonly RemoteCase[] = [
   },
 ];
 
+/** Rounds of a tell and an ask to each of many actors on two other nodes. */
+const scatter: BenchCase = {
+  suite: 'remote',
+  name: 'scatter',
+  samples: 5,
+  peers: [],
+  plan(size) {
+    const [intended, warmUpMs] = size === 'small' ? [2_000, 0] : [20_000, WARM_UP_MS];
+    const start = onNode('ganglion', CHILD, 'scatter', intended, warmUpMs);
+    const contestants = [{ subject: 'ganglion', metrics: [throughput('asks/s')], start }];
+    return { intended, work: 'asks', contestants };
+  },
+};
+
 export const remote: Suite = {
   name: 'remote',
-  cases: CASES.map(remoteCase),
+  cases: [...CASES.map(remoteCase), scatter],
   notSupported: {},
 };

@@ -1,4 +1,4 @@
-/** What the two nodes do in each case. */
+/** What the nodes do in each case. */
 import type { ActorSystem } from '@ganglion/actors';
 import type { NodeOptions } from '@ganglion/app';
 import type { Judgement } from '../../child/serve-samples.js';
@@ -7,16 +7,21 @@ import { Carrier, Depot } from './bulk-actors.js';
 import { Counter, Producer } from './count-actors.js';
 import type { Arrived } from './count-actors.js';
 import { Ping, Pong } from './pingpong-actors.js';
-import { FAR } from './two-nodes.js';
 
 /** One case; `start` spawns its actors and gives what runs a sample. */
 export interface Workload {
+  /** Ids of the nodes beside this one. */
+  readonly others: readonly string[];
   readonly system: NodeOptions['system'];
   start(near: ActorSystem, amount: number): () => Promise<Judgement>;
 }
 
 const SAMPLE = { timeoutMs: 60_000 };
+const FAR = 'far';
+const FARTHER = 'farther';
 const ON_FAR = { node: FAR };
+/** Actors of `scatter`, on the other nodes in turn. */
+const COUNTERS = 1_000;
 
 function judged({ count, sum }: Arrived, expected: number): Judgement {
   if (sum !== expected) return { refused: `the sum is ${sum}, must be ${expected}` };
@@ -26,6 +31,7 @@ function judged({ count, sum }: Arrived, expected: number): Judgement {
 /** By the name that the process is given. */
 export const workloads: Readonly<Record<string, Workload>> = {
   count: {
+    others: [FAR],
     system: { workers: 1 },
     start: (near, messages) => {
       const counter = near.spawn(Counter, {}, ON_FAR);
@@ -35,7 +41,27 @@ export const workloads: Readonly<Record<string, Workload>> = {
         judged(await producer.ask.produce({ messages, counter }, SAMPLE), expected);
     },
   },
+  scatter: {
+    others: [FAR, FARTHER],
+    system: { workers: 1 },
+    start: (near, messages) => {
+      const counters = Array.from({ length: COUNTERS }, (_, at) =>
+        near.spawn(Counter, {}, { node: at % 2 === 0 ? FAR : FARTHER }));
+      return async () => {
+        const all = { count: 0, sum: 0 };
+        for (let first = 0; first < messages; first += COUNTERS) {
+          counters.forEach((counter, at) => counter.tell.add({ number: first + at }));
+          for (const { count, sum } of await Promise.all(counters.map(({ ask }) => ask.take()))) {
+            all.count += count;
+            all.sum += sum;
+          }
+        }
+        return judged(all, (messages * (messages - 1)) / 2);
+      };
+    },
+  },
   pingpong: {
+    others: [FAR],
     system: { workers: 1 },
     start: (near, pings) => {
       const partner = near.spawn(Pong, {}, ON_FAR);
@@ -47,6 +73,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
     },
   },
   bulk: {
+    others: [FAR],
     // 256 such messages would take the whole heap, which is 256 MiB.
     system: { workers: 1, mailboxCapacity: 64 },
     start: (near, blocks) => {

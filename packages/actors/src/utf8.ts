@@ -4,6 +4,11 @@
  */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
+/** Bytes to be copied on: those of short texts share a buffer, since a new one takes a µs. */
+export function encodeUtf8(text: string): Uint8Array {
+  return Buffer.from(text);
+}
+
 /** The text of bytes that are not shared. */
 export function decodeUtf8(bytes: Uint8Array): string {
   return decoder.decode(bytes);

@@ -12,7 +12,8 @@
  *   made, unless this one has linked again: the end, which crosses it, ends it there. So when no
  *   frame is under way, two actors are linked on both nodes or on neither.
  * BOND-5: a new link or an exit costs the same however many links the stand-in has. All are read
- *   only at the signal `related`, as after an unlink, which does not say whose it was.
+ *   only at the signal `related`, as after an unlink, which does not say whose it was. A new link
+ *   does look at each other stand-in of the same actor.
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import { exitEvent, readExit } from '../exit-event.js';
@@ -63,8 +64,7 @@ export class Bonds {
     this.#tellExits(standIn, exits);
     const known = this.#known.get(standIn) ?? new Map<number, IdWords>();
     const added = [...linked].filter(([key]) => !known.has(key));
-    if (added.length > 0)
-      for (const other of othersOf(standIn)) this.#tellExits(other, this.#takeNews(other));
+    if (added.length > 0) this.#tellExitsBeside(standIn, standIn.actor);
     for (const [key, id] of added)
       if (this.#tell(FrameKind.link, standIn, id, NO_EXIT)) known.set(key, id);
     if (readsAll) this.#unlinkBut(standIn, linked);
@@ -77,8 +77,7 @@ export class Bonds {
     const { thread, standIns } = this.#parts;
     const other = { low: frame.fromLow, high: frame.fromHigh };
     if (frame.kind === FrameKind.unlinked) return peer.unlinks.acknowledged(frame, other);
-    if (isEnd(frame.kind, frame.detail))
-      peer.send(FrameKind.unlinked, { ...other, fromLow: frame.low, fromHigh: frame.high });
+    if (isEnd(frame.kind, frame.detail)) peer.send(FrameKind.unlinked, fieldsOf(other, frame));
     // Of an actor that has ended that node hears by its watch.
     if (frame.fromHigh >>> 16 !== peer.number || !thread.isAlive(own.low, own.high)) return;
     if (frame.kind === FrameKind.unlink)
@@ -114,6 +113,15 @@ export class Bonds {
       known.delete(key);
       const stays = othersOf(standIn).some((other) => this.#known.get(other)?.has(key));
       if (!stays) this.#tell(FrameKind.unlink, standIn, id, NO_EXIT);
+    }
+  }
+
+  /** Those at the other stand-ins of its actor (BOND-2). */
+  #tellExitsBeside(standIn: StandIn, { low, high }: IdWords): void {
+    const { relations } = this.#parts.thread;
+    for (const other of standIn.peer.standIns.get(idKey(low, high)) ?? []) {
+      if (other !== standIn && relations.hasNews(other.index))
+        this.#tellExits(other, this.#takeNews(other));
     }
   }
 
@@ -183,7 +191,7 @@ export class Bonds {
     const detail = exitEvent('linkRefused', true, now);
     const other = { low: fromLow, high: fromHigh };
     peer.unlinks.told({ low, high }, other);
-    peer.send(FrameKind.unlink, { ...other, fromLow: low, fromHigh: high, detail });
+    peer.send(FrameKind.unlink, fieldsOf(other, { low, high }, detail));
   }
 
   /** False for a link of an actor that has just ended: it is told with the news of that. */
@@ -196,9 +204,14 @@ export class Bonds {
     const number = behaviour < 0 ? -1 : border.tell(peer, behaviour);
     if (isEnd(kind, exit)) peer.unlinks.told(here, other);
     else peer.unlinks.relinked(here, other);
-    peer.send(kind, { ...other, fromLow: here.low, fromHigh: here.high, number, detail: exit });
+    peer.send(kind, fieldsOf(other, here, exit, number));
     return true;
   }
+}
+
+/** Not spread: that took half the time of a burst of exits. */
+function fieldsOf(to: IdWords, from: IdWords, detail = NO_EXIT, number = 0): Partial<Frame> {
+  return { low: to.low, high: to.high, fromLow: from.low, fromHigh: from.high, number, detail };
 }
 
 /** The other node has one link for all that stand for its actor here. */

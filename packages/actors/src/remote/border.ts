@@ -24,7 +24,7 @@ import { textOf } from '../errors.js';
 import { HOLDS_REFS } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
-import { decodeUtf8 } from '../utf8.js';
+import { decodeUtf8, encodeUtf8 } from '../utf8.js';
 import { valueCodec } from '../value-codec.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
@@ -200,7 +200,7 @@ export class Border {
     peer.told.add(behaviour);
     peer.send(FrameKind.behaviour, {
       number: behaviour,
-      payload: new TextEncoder().encode(text),
+      payload: encodeUtf8(text),
       rest: shape === undefined ? NOTHING : packShape(shape),
     });
     return behaviour;
@@ -248,7 +248,7 @@ export class Border {
       ...own,
       number: this.tell(peer, standIn.behaviour),
       detail: Number(key.isName),
-      payload: new TextEncoder().encode(key.text),
+      payload: encodeUtf8(key.text),
     });
     return own;
   }

@@ -9,6 +9,7 @@
 import { idKey } from '../actor-id.js';
 import { reasonNumber } from '../phases.js';
 import type { IdWords } from '../spawn.js';
+import { encodeUtf8 } from '../utf8.js';
 import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
@@ -65,7 +66,7 @@ export class HandOns {
     taken?.giver.keys.delete(taken.key);
     this.#taken.delete(standIn);
     if (!this.#given.has(standIn)) return;
-    const payload = new TextEncoder().encode(text);
+    const payload = encodeUtf8(text);
     this.#resolve(standIn, { detail: reasonNumber(reason), payload });
   }
 

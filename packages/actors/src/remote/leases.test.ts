@@ -25,7 +25,8 @@ function holder(onLook: () => void = () => undefined) {
     release: async () => void released.push(name),
   }));
   const fence = memory.region.plan.sections.system.word + SystemBlock.word.fenceMs;
-  return { leases, time, released, fenceMs: () => words[fence], pass: () => system.time.run(10) };
+  const pass = (ms = 10) => system.time.run(ms);
+  return { leases, time, released, fenceMs: () => words[fence], pass };
 }
 
 test('a new lease is no reason to look at all the others', async () => {
@@ -76,4 +77,20 @@ test('PACE-1: a burst of leases leaves timers a turn, and a close gives all back
   const releasedAtClose = leases.close().then(() => released.length);
   await pass();
   expect(await releasedAtClose).toBe(200);
+});
+
+test('LEASES-3: many are looked at less often, unless one of them is short', async () => {
+  let looks = 0;
+  const { leases, pass } = holder(() => void (looks += 1));
+  const count = 16_000;
+  const roundsIn = async (ms: number): Promise<number> => {
+    looks = 0;
+    await pass(ms);
+    return Math.round(looks / count);
+  };
+  await Promise.all(Array.from({ length: count }, () => leases.take('9000', () => undefined)));
+  await pass(100);
+  expect(await roundsIn(1_000)).toBe(2);
+  await leases.take('800', () => undefined);
+  expect(await roundsIn(1_000)).toBe(5);
 });

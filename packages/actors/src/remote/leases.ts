@@ -5,6 +5,7 @@
  *   how long they may run such actors without another look, also after the process stood still.
  * LEASES-2: a lease that has run out between two looks is lost, even if a late renewal has made it
  *   good again: what ran under it may have been fenced, or not been started.
+ * LEASES-3: many leases are looked at less often, but four times in what the shortest has left.
  */
 import type { Consensus, Lease } from '@ganglion/distribution/contract';
 import type { Timer } from '@ganglion/runtime/contract';
@@ -13,8 +14,11 @@ import type { ActorThread } from '../thread.js';
 import { Pace } from './pace.js';
 
 const RETRY_MS = 1_000;
-/** From look to look while this node holds any. */
+/** From look to look while this node holds any, at least. */
 const LOOK_MS = 100;
+/** For so many the pause is a millisecond, which leaves looks a few hundredths of the time. */
+const LEASES_PER_MS = 32;
+const LOOKS_MIN = 4;
 const FENCE_MS_MAX = 2 ** 30;
 
 interface Held {
@@ -33,6 +37,8 @@ export class Leases {
   /** What the workers were told last. */
   #fenceMs = 0;
   #timer: Timer | undefined;
+  /** Of that timer. */
+  #pauseMs = LOOK_MS;
   #isClosed = false;
 
   constructor(thread: ActorThread, lease: Consensus['lease']) {
@@ -85,7 +91,8 @@ export class Leases {
   #admit(lease: Lease, held: Held): void {
     this.#held.set(lease, held);
     const isLookNear = this.#timer !== undefined && this.#held.size > 1 &&
-      this.#thread.clock.monotonicMs() + LOOK_MS < this.#fenceMs;
+      this.#thread.clock.monotonicMs() + this.#pauseMs < this.#fenceMs &&
+      (this.#pauseMs === LOOK_MS || 2 * this.#pauseMs < lease.validForMs());
     if (!isLookNear) this.#watch();
     else if (this.#confirm(lease, held)) this.#fence(Math.min(this.#fenceMs, held.untilMs));
   }
@@ -99,7 +106,10 @@ export class Leases {
     // What ran under the last of them stays fenced.
     if (this.#held.size === 0) return;
     this.#fence(untilMs);
-    this.#timer = this.#thread.timers.after(LOOK_MS, () => this.#watch());
+    const { clock, timers } = this.#thread;
+    const pauseMsMax = (untilMs - clock.monotonicMs()) / LOOKS_MIN;
+    this.#pauseMs = Math.max(LOOK_MS, Math.min(this.#held.size / LEASES_PER_MS, pauseMsMax));
+    this.#timer = timers.after(this.#pauseMs, () => this.#watch());
   }
 
   /** False for one that is lost, which its holder is told. */

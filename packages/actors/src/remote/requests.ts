@@ -14,7 +14,7 @@ import type { ActorRefObject } from '../ref-object.js';
 import { placeActor } from '../spawn.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
-import { decodeUtf8 } from '../utf8.js';
+import { decodeUtf8, encodeUtf8 } from '../utf8.js';
 import type { Placement } from '../worker-threads.js';
 import type { Border, Carried } from './border.js';
 import { FrameKind } from './frame.js';
@@ -80,7 +80,7 @@ export class Requests {
 
   /** Asks the node for the actor that a text names, as a frame's kind says. */
   ask(standIn: StandIn, kind: number, text: string): void {
-    const payload = new TextEncoder().encode(text);
+    const payload = encodeUtf8(text);
     const { number, detail } = this.#begin(standIn);
     standIn.peer.send(kind, { number, detail, payload });
   }
@@ -176,7 +176,7 @@ export class Requests {
   }
 
   #miss(peer: Peer, { number }: Frame, reason: ExitReason, text: string): void {
-    const payload = new TextEncoder().encode(text);
+    const payload = encodeUtf8(text);
     peer.send(FrameKind.missing, { number, detail: reasonNumber(reason), payload });
   }
 }

@@ -7,7 +7,7 @@
  */
 import { ActorsError } from '../errors.js';
 import type { IdWords } from '../spawn.js';
-import { decodeUtf8 } from '../utf8.js';
+import { decodeUtf8, encodeUtf8 } from '../utf8.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Peer } from './peer.js';
@@ -157,7 +157,7 @@ export class ShardHolder {
   #tellHosts(peers: readonly Peer[]): void {
     const detail = this.#isLeaving ? 0 : 1;
     for (const name of this.#types.keys()) {
-      const payload = new TextEncoder().encode(name);
+      const payload = encodeUtf8(name);
       for (const peer of peers) peer.send(FrameKind.host, { detail, payload });
     }
   }

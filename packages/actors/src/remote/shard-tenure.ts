@@ -12,6 +12,7 @@
  */
 import type { Lease } from '@ganglion/distribution/contract';
 import type { IdWords } from '../spawn.js';
+import { encodeUtf8 } from '../utf8.js';
 import { epochFields, epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Leases } from './leases.js';
@@ -258,7 +259,7 @@ export class ShardTenure {
 
   #tell(kind: number, peers: readonly Peer[], more: Partial<Frame> = {}): void {
     const { type, number } = this.#shard;
-    const payload = new TextEncoder().encode(type.name);
+    const payload = encodeUtf8(type.name);
     const fields = { ...epochFields(this.#epoch), detail: number, payload, ...more };
     for (const peer of peers) peer.send(kind, fields);
   }

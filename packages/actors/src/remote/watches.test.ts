@@ -7,6 +7,7 @@ import { ref, reply, value } from '../kinds.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
+import { RETRIED_MAX } from './watches.js';
 
 /** So many starts fail from now on. */
 let failingStarts = 0;
@@ -87,4 +88,22 @@ test.each([2, 9])('WATCH-1: so is each of %i starts that fail, and what follows'
   const seen = await beside();
   expect(seen.slice(0, 3)).toEqual(['crashed 1', 'startFailed 2', 'startFailed 2']);
   expect([await found(), await followed()]).toEqual([seen, seen]);
+});
+
+test('WATCH-2: of many actors without a monitor some are looked at each time', async () => {
+  const count = RETRIED_MAX + 500;
+  failingStarts = 0;
+  const options = { behaviours: [Frail], workers: 1, relations: 8, maxActors: 2 * count };
+  const nodes = steppedCluster(['a', 'b'], options);
+  const all = Array.from({ length: count }, () =>
+    nodes.system('a').spawnOn('b', Frail));
+  await nodes.settle();
+  for (const frail of all) frail.tell.fail();
+  await nodes.settle();
+  const left = (): number => all.filter(({ alive }) => alive).length;
+  const before = left();
+  await pass(nodes, 100, 100);
+  expect(before - left()).toBe(RETRIED_MAX);
+  await pass(nodes, 100, 100);
+  expect(left()).toBe(0);
 });

@@ -5,7 +5,7 @@
  * WATCH-1: a node is told each exit, in order, and then that the actor has ended for good. One that
  *   had ended before is told as such at once.
  * WATCH-2: without a free monitor the actor is looked at from time to time, until one is free. Then
- *   the last of several exits is told, and an end as `noActor`.
+ *   the last of several exits is told, and an end as `noActor`. Many such actors take turns.
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import type { ExitRecord } from '../exit-event.js';
@@ -22,6 +22,8 @@ import { ifRoom } from './stand-ins.js';
 
 /** A search for a free monitor reads them all. */
 const RETRY_MS = 100;
+/** Actors of one retry. */
+export const RETRIED_MAX = 2_048;
 const NO_ACTOR: ExitRecord = Object.freeze({ reason: 'noActor', incarnation: 0, hasRun: true });
 
 /** Makes and ends blocks of the control thread. */
@@ -124,15 +126,21 @@ export class Watches {
   }
 
   #wait(watch: Unrecorded): void {
-    if (this.#unrecorded.push(watch) === 1)
-      this.#thread.timers.after(RETRY_MS, () => this.#retry());
+    if (this.#unrecorded.push(watch) === 1) this.#retryLater();
+  }
+
+  #retryLater(): void {
+    this.#thread.timers.after(RETRY_MS, () => this.#retry());
   }
 
   /** See WATCH-2. */
   #retry(): void {
     let hasRoom = true;
-    for (const watch of this.#unrecorded.splice(0)) {
-      const { peer, watched: { id, peers } } = watch;
+    const retried = this.#unrecorded.splice(0, RETRIED_MAX);
+    if (this.#unrecorded.length > 0) this.#retryLater();
+    for (const watch of retried) {
+      const { peer, watched } = watch;
+      const { id, peers } = watched;
       if (!peers.has(peer)) continue;
       // A start hides the exit before it just before it completes, and may begin while this looks.
       const before = this.#lastExited(id);
@@ -148,7 +156,7 @@ export class Watches {
       }
       if (exited > watch.exited)
         this.#tell(peer, id, { reason, incarnation: exited, hasRun: true });
-      if (!isRecorded) this.#wait({ ...watch, exited: Math.max(exited, watch.exited) });
+      if (!isRecorded) this.#wait({ peer, watched, exited: Math.max(exited, watch.exited) });
     }
   }
 

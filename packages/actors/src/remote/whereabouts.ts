@@ -13,7 +13,7 @@ import { idKey } from '../actor-id.js';
 import { Signal } from '../phases.js';
 import type { ActorThread } from '../thread.js';
 import type { IdWords } from '../spawn.js';
-import { decodeUtf8 } from '../utf8.js';
+import { decodeUtf8, encodeUtf8 } from '../utf8.js';
 import type { Border } from './border.js';
 import { epochFields, epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
@@ -127,7 +127,7 @@ export class Whereabouts {
   /** Who follows a name hears that it is nobody's, under the lease of an epoch. */
   tellFree(name: string, epoch: number): void {
     this.#number += 1;
-    const payload = new TextEncoder().encode(name);
+    const payload = encodeUtf8(name);
     for (const peer of this.#followers.get(name) ?? [])
       peer.send(FrameKind.located, { ...epochFields(epoch), detail: this.#number, payload });
   }
@@ -245,19 +245,24 @@ export class Whereabouts {
   }
 
   #seek(peer: Peer, name: string, detail: number): void {
-    peer.send(FrameKind.seek, { detail, payload: new TextEncoder().encode(name) });
+    peer.send(FrameKind.seek, { detail, payload: encodeUtf8(name) });
   }
 
   #tell(peer: Peer, { name, actor, epoch, number }: Own): void {
     const { thread, border } = this.#parts;
     const behaviour = thread.behaviourOf(actor.low, actor.high);
     if (behaviour < 0) return;
+    // Not spread: in a burst of names that took a tenth of the time.
+    const { low, high } = border.actorOf(actor.low, actor.high);
+    const told = epochFields(epoch);
     peer.send(FrameKind.located, {
-      ...border.actorOf(actor.low, actor.high),
-      ...epochFields(epoch),
+      low,
+      high,
+      number: told.number,
+      fromHigh: told.fromHigh,
       detail: number,
       fromLow: border.tell(peer, behaviour),
-      payload: new TextEncoder().encode(name),
+      payload: encodeUtf8(name),
     });
   }
 

@@ -77,7 +77,7 @@ export class TreeRequests {
     switch (asked.kind) {
       case 'command': return this.#find(asked.root, asked.path).commands.run(asked.command);
       case 'stopTree': await this.#stopTree(actors, asked.root); return [];
-      case 'keepTree': this.#clusterWide()?.keepTree(asked.name, asked.plan); return [];
+      case 'keepTree': await this.#clusterWide()?.keepTree(asked.name, asked.plan); return [];
       case 'register': await this.#clusterWide()?.register(asked.name, asked.actor); return [];
       case 'unregister': await this.#clusterWide()?.unregister(asked.name); return [];
     }

@@ -5,6 +5,7 @@ import { ClusterNames } from './cluster-names.js';
 import type { ClusterNamesParts } from './cluster-names.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
+import { Pace } from './pace.js';
 import type { Peer, StandIn } from './peer.js';
 import { clusterKey } from './request.js';
 import type { ActorRequest } from './request.js';
@@ -28,10 +29,12 @@ export class ClusterWide {
   readonly #names: ClusterNames;
   /** Of the singletons and trees that this node is ready to run, by key. */
   readonly #tenancies = new Map<string, Tenancy>();
+  readonly #pace: Pace;
   #isLeaving = false;
 
   constructor(parts: ClusterWideParts) {
     this.#parts = parts;
+    this.#pace = new Pace(parts.thread);
     this.#whereabouts = new Whereabouts(parts);
     this.#names = new ClusterNames(
       { ...parts, whereabouts: this.#whereabouts }, (tenancy) => this.#stand(tenancy));
@@ -48,7 +51,8 @@ export class ClusterWide {
   }
 
   /** This node is ready to run a tree. The first plan of a name counts. */
-  keepTree(name: string, plan: SupervisorPlan): void {
+  async keepTree(name: string, plan: SupervisorPlan): Promise<void> {
+    await this.#pace.turn();
     const key = clusterKey('tree', name);
     if (!this.#tenancies.has(key))
       this.#keep(key, new SingletonTree(this.#parts, key, name, plan).tenancy);

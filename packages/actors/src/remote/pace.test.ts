@@ -20,3 +20,21 @@ test.each([[0, 1_000], [0.25, 65]])(
     expect(sleep.mock.calls.length).toBeLessThanOrEqual(clock.monotonicMs() / 10);
   },
 );
+
+test.each([[0, 9], [2, 0]])(
+  'PACE-1: callers that come one by one, %i ms apart, pause %i times',
+  async (gapMs, pauses) => {
+    const time = virtualTime();
+    let nowMs = 0;
+    const clock = { ...time.clock, monotonicMs: () => nowMs };
+    const sleep = vi.fn<(ms: number) => Promise<void>>(async () => undefined);
+    const pace = new Pace({ clock, timers: { ...time.timers, sleep } });
+    for (let n = 0; n < 100; n += 1) {
+      await pace.turn();
+      nowMs += 1;
+      await new Promise(setImmediate);
+      nowMs += gapMs;
+    }
+    expect(sleep).toHaveBeenCalledTimes(pauses);
+  },
+);

@@ -272,7 +272,8 @@ export class Relations {
       this.telling.discarded(own);
     }
     if (count === 0) return undefined;
-    return { isLink, monitor, other, exits: count, hasMore, ...readExit(exit) };
+    const { reason, incarnation, hasRun } = readExit(exit);
+    return { isLink, monitor, other, exits: count, hasMore, reason, incarnation, hasRun };
   }
 
   #nextExit(node: number, isLink: boolean): NextExit {

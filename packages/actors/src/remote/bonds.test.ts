@@ -478,3 +478,16 @@ test('BOND-5: a link is told that was seen before the news of the exit before it
   await nodes.settle();
   expect(linksThere()).toBe(10);
 });
+
+test('BOND-5: the link of an actor in its first life asks no other stand-in for news', async () => {
+  const { nodes, a, linksThere } = await hub(20);
+  const others = Array.from({ length: 20 }, () => a.actorOn('b', 'hub', Witness));
+  await nodes.settle();
+  const asking = vi.spyOn(Relations.prototype, 'hasNews');
+  for (const other of others) a.spawn(0, Brief).tell.link({ other });
+  await nodes.settle();
+  const asked = asking.mock.calls.length;
+  asking.mockRestore();
+  expect(asked).toBeLessThan(100);
+  expect(linksThere()).toBe(40);
+});

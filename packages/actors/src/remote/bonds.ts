@@ -13,7 +13,7 @@
  *   frame is under way, two actors are linked on both nodes or on neither.
  * BOND-5: a new link or an exit costs the same however many links the stand-in has. All are read
  *   only at the signal `related`, as after an unlink, which does not say whose it was. A new link
- *   does look at each other stand-in of the same actor.
+ *   of an actor that has exited before does look at each other stand-in of the same actor.
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import { exitEvent, readExit } from '../exit-event.js';
@@ -64,7 +64,8 @@ export class Bonds {
     this.#tellExits(standIn, exits);
     const known = this.#known.get(standIn) ?? new Map<number, IdWords>();
     const added = [...linked].filter(([key]) => !known.has(key));
-    if (added.length > 0) this.#tellExitsBeside(standIn, standIn.actor);
+    if (added.some(([, id]) => this.#mayHaveExited(id)))
+      this.#tellExitsBeside(standIn, standIn.actor);
     for (const [key, id] of added)
       if (this.#tell(FrameKind.link, standIn, id, NO_EXIT)) known.set(key, id);
     if (readsAll) this.#unlinkBut(standIn, linked);
@@ -116,6 +117,13 @@ export class Bonds {
     }
   }
 
+  /** An exit is written into its block before its news, unless a stand-in passes it on. */
+  #mayHaveExited({ low, high }: IdWords): boolean {
+    const { thread, standIns } = this.#parts;
+    return Atomics.load(thread.words, thread.blockOf(low) + ActorBlock.word.exitReason) !== 0 ||
+      standIns.at(indexOfId(low)) !== undefined || !thread.isAlive(low, high);
+  }
+
   /** Those at the other stand-ins of its actor (BOND-2). */
   #tellExitsBeside(standIn: StandIn, { low, high }: IdWords): void {
     const { relations } = this.#parts.thread;
@@ -126,13 +134,14 @@ export class Bonds {
   }
 
   #tellExits(standIn: StandIn, exits: readonly News[]): void {
-    const { relations, mail } = this.#parts.thread;
+    const { thread } = this.#parts;
+    const { relations, mail } = thread;
     for (const { other, reason, incarnation } of exits) {
       const wasKnown = this.#known.get(standIn)?.delete(idKey(other.low, other.high)) === true;
       const kind = wasKnown ? FrameKind.unlink : FrameKind.link;
       this.#tell(kind, standIn, other, exitEvent(reason, true, incarnation));
       // The link of its next life may have been seen already, and taken for this one.
-      if (wasKnown && relations.isLinked(standIn, other))
+      if (wasKnown && thread.isAlive(other.low, other.high) && relations.isLinked(standIn, other))
         mail.notices.signal(standIn.low, standIn.high, Signal.related);
     }
   }
@@ -202,8 +211,8 @@ export class Bonds {
     const here = border.idHere(own);
     const other = actor as IdWords; // `look` tells of no other stand-in
     const number = behaviour < 0 ? -1 : border.tell(peer, behaviour);
-    if (isEnd(kind, exit)) peer.unlinks.told(here, other);
-    else peer.unlinks.relinked(here, other);
+    if (!isEnd(kind, exit)) peer.unlinks.relinked(here, other);
+    else if (behaviour >= 0) peer.unlinks.told(here, other); // no link is made to who has ended
     peer.send(kind, fieldsOf(other, here, exit, number));
     return true;
   }

@@ -8,6 +8,7 @@ import type { Near } from '../fixtures/near-node.js';
 import { ref, reply, u32 } from '../kinds.js';
 import { ActorBlock } from '../layouts.js';
 import { FIRST_WORKER_THREAD } from '../phases.js';
+import { Relations } from '../relations.js';
 import { FrameKind } from './frame.js';
 import { LOOKS_MAX } from './ready-blocks.js';
 
@@ -155,6 +156,30 @@ test('READY-3: an unlink leaves before the end of its actor, which would break i
   await system.settle();
   expect(kindsOf(here, FrameKind.unlink, FrameKind.end).at(-1)).toBe(FrameKind.end);
   expect(kindsOf(here, FrameKind.unlink)).toHaveLength(1);
+});
+
+test('WATCH-3: a step ends though actors exit as fast as it reads of them', async () => {
+  const here = node();
+  const { system, link } = here;
+  const living = Array.from({ length: 20 }, () => system.spawn(0, Total));
+  for (const { id } of living)
+    link.receive(FrameKind.watch, { low: id.index, high: link.number << 16 });
+  await system.settle();
+  const killNext = (): void => {
+    for (const next of living.splice(0, 1)) system.exit(next, 'killed');
+    system.step(0);
+  };
+  killNext();
+  const reading = vi.spyOn(Relations.prototype, 'nextNews');
+  reading.mockImplementation((end) => {
+    killNext();
+    return system.main.relations.records.news.next(end);
+  });
+  stepControl(here);
+  const first = kindsOf(here, FrameKind.end).length;
+  await system.settle();
+  reading.mockRestore();
+  expect([first, kindsOf(here, FrameKind.end).length]).toEqual([1, 20]);
 });
 
 test('an actor of another node gets no name here, also behind a burst', async () => {

@@ -41,7 +41,8 @@ export class ReadyBlocks {
   /** See READY-1. */
   step(): void {
     this.#take();
-    let left = LOOKS_MAX;
+    // A look may take more: those are the next step's (WATCH-3).
+    let left = Math.min(LOOKS_MAX, this.#waiting.size);
     for (const index of this.#waiting) {
       this.#lookAt(index);
       if (--left === 0) return;

@@ -27,6 +27,7 @@ export class Unlinks {
   }
 
   acknowledged(here: IdWords, there: IdWords): void {
+    if (this.#byPair.size === 0) return;
     const key = keyOf(here, there);
     const underWay = this.#byPair.get(key);
     if (underWay !== undefined && --underWay.count === 0) this.#byPair.delete(key);

@@ -6,11 +6,14 @@
  *   had ended before is told as such at once.
  * WATCH-2: without a free monitor the actor is looked at from time to time, until one is free. Then
  *   the last of several exits is told, and an end as `noActor`. Many such actors take turns.
+ * WATCH-3 (ACTORS-T1): a look tells the exits that it finds. Those that come meanwhile are the next
+ *   one's: it would not end while the workers are as fast as this thread.
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import type { ExitRecord } from '../exit-event.js';
 import { ActorBlock } from '../layouts.js';
 import { EXITED, Phase, reasonNumber, reasonOf } from '../phases.js';
+import type { News } from '../relations.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
@@ -44,6 +47,12 @@ interface Unrecorded {
   readonly watched: Watched;
   /** The last start that had exited when it was looked at. */
   readonly exited: number;
+}
+
+interface Taken {
+  readonly news: News;
+  /** When they were read: an actor that ends later has later news. */
+  readonly isEnd: boolean;
 }
 
 /** See the file's header. */
@@ -107,16 +116,32 @@ export class Watches {
 
   #tellNews(peer: Peer): void {
     if (peer.deputy === undefined) return;
-    const { relations } = this.#thread;
-    relations.sweep(peer.deputy);
-    const index = indexOfId(peer.deputy.low);
-    for (let node = relations.takeNews(index); node !== 0;) {
-      const next = relations.nextNews(node);
-      const news = relations.read(node, peer.deputy);
-      if (news?.hasMore === true) this.#tellExit(peer, news.other, news);
-      else if (news !== undefined) this.#tell(peer, news.other, news);
-      node = next || relations.takeNews(index);
+    this.#thread.relations.sweep(peer.deputy);
+    const taken = this.#takeNews(peer.deputy);
+    if (taken.some(({ isEnd }) => isEnd)) this.#ready.tellLinks();
+    for (const { news, isEnd } of taken) {
+      if (isEnd) this.#sendEnd(peer, news.other, news);
+      else this.#tellExit(peer, news.other, news);
     }
+  }
+
+  /** See WATCH-3. */
+  #takeNews(deputy: IdWords): readonly Taken[] {
+    const { relations } = this.#thread;
+    const taken: Taken[] = [];
+    for (let hasMore = true; hasMore;) {
+      hasMore = false;
+      for (let node = relations.takeNews(indexOfId(deputy.low)); node !== 0;) {
+        const next = relations.nextNews(node);
+        const news = relations.read(node, deputy);
+        node = next;
+        if (news === undefined) continue;
+        const { low, high } = news.other;
+        hasMore ||= news.hasMore;
+        taken.push({ news, isEnd: !news.hasMore && !this.#thread.isAlive(low, high) });
+      }
+    }
+    return taken;
   }
 
   /** False without room. */
@@ -185,11 +210,16 @@ export class Watches {
   }
 
   #tellEnd(peer: Peer, own: IdWords, exit: ExitRecord): void {
+    this.#ready.tellLinks();
+    this.#sendEnd(peer, own, exit);
+  }
+
+  /** After its links were told (READY-3). */
+  #sendEnd(peer: Peer, own: IdWords, exit: ExitRecord): void {
     const key = idKey(own.low, own.high);
     const peers = this.#watched.get(key)?.peers;
     peers?.delete(peer);
     if (peers?.size === 0) this.#watched.delete(key);
-    this.#ready.tellLinks();
     peer.send(FrameKind.end, this.#fieldsOf(own, exit));
   }
 

@@ -94,3 +94,23 @@ test('LEASES-3: many are looked at less often, unless one of them is short', asy
   await leases.take('800', () => undefined);
   expect(await roundsIn(1_000)).toBe(5);
 });
+
+test('LEASES-3: a few are looked at ten times a second, however short new ones are', async () => {
+  let looks = 0;
+  const { leases, pass } = holder(() => void (looks += 1));
+  for (let n = 0; n < 20; n++) await leases.take('150', () => undefined);
+  await pass(100);
+  expect(looks).toBe(2 * 20);
+});
+
+test('LEASES-3: the pause is by what is left, and a new one cuts it near the fence', async () => {
+  let looks = 0;
+  const { leases, time, pass } = holder(() => void (looks += 1));
+  const count = 16_000;
+  await Promise.all(Array.from({ length: count }, () => leases.take('9000', () => undefined)));
+  await pass(100);
+  [time.nowMs, looks] = [8_600, 0];
+  await leases.take('20000', () => undefined);
+  await pass(100);
+  expect(Math.round(looks / count)).toBe(2);
+});

@@ -25,3 +25,12 @@ test('frames for nodes in turn travel as one for each', () => {
   peers.flush();
   expect([peers.isPacking, sent]).toEqual([false, ['b', 'c']]);
 });
+
+test('nodes share packs when there have been many', () => {
+  const sent: string[] = [];
+  const send: ClusterSeat['send'] = (to) => void sent.push(to);
+  const peers = new Peers({ id: 'a', number: 1, send } as ClusterSeat, () => undefined);
+  for (let n = 0; n <= 64; n++)
+    peers.meet({ id: `${n}`, number: 2 + n, state: 'alive' })?.send(FrameKind.tell, {});
+  expect(sent).toEqual(['0']);
+});

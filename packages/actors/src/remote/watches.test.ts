@@ -98,6 +98,7 @@ test('WATCH-2: of many actors without a monitor some are looked at each time', a
   const all = Array.from({ length: count }, () =>
     nodes.system('a').spawnOn('b', Frail));
   await nodes.settle();
+  await pass(nodes, 100, 100);
   for (const frail of all) frail.tell.fail();
   await nodes.settle();
   const left = (): number => all.filter(({ alive }) => alive).length;
@@ -106,4 +107,25 @@ test('WATCH-2: of many actors without a monitor some are looked at each time', a
   expect(before - left()).toBe(RETRIED_MAX);
   await pass(nodes, 100, 100);
   expect(left()).toBe(0);
+});
+
+test('WATCH-2: however fast actors come, no line is left while monitors are free', async () => {
+  const count = 2 * RETRIED_MAX;
+  failingStarts = 0;
+  const limits = { relations: 2 * count, maxActors: 8 * count, slots: 4 * count };
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Frail], workers: 1, ...limits });
+  const live = async (length: number): Promise<number> => {
+    const all = Array.from({ length }, () => nodes.system('a').spawnOn('b', Frail));
+    await nodes.settle();
+    for (const frail of all) frail.tell.fail();
+    await nodes.settle();
+    return all.filter(({ alive }) => alive).length;
+  };
+  expect(await live(2 * count + 1)).toBeGreaterThan(0);
+  const untold: number[] = [];
+  for (let round = 0; round < 4; round++) {
+    untold.push(await live(count));
+    await pass(nodes, 100, 100);
+  }
+  expect(untold).toEqual([count, 0, 0, 0]);
 });

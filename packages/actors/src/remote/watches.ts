@@ -25,7 +25,7 @@ import { ifRoom } from './stand-ins.js';
 
 /** A search for a free monitor reads them all. */
 const RETRY_MS = 100;
-/** Actors of one retry. */
+/** Actors of one retry, and as many more as have come since the last: or the line never ends. */
 export const RETRIED_MAX = 2_048;
 const NO_ACTOR: ExitRecord = Object.freeze({ reason: 'noActor', incarnation: 0, hasRun: true });
 
@@ -65,6 +65,7 @@ export class Watches {
   /** By the index of its deputy. */
   readonly #peers = new Map<number, Peer>();
   readonly #unrecorded: Unrecorded[] = [];
+  #newcomers = 0;
 
   constructor(thread: ActorThread, border: Border, blocks: DeputyBlocks, ready: ReadyBlocks) {
     this.#thread = thread;
@@ -81,8 +82,9 @@ export class Watches {
     watched.peers.add(peer);
     this.#watched.set(key, watched);
     // While others wait, one that is free is theirs.
-    if (this.#unrecorded.length > 0 || !this.#record(peer, own))
-      this.#wait({ peer, watched, exited: this.#lastExited(own) });
+    if (this.#unrecorded.length === 0 && this.#record(peer, own)) return;
+    this.#newcomers += 1;
+    this.#wait({ peer, watched, exited: this.#lastExited(own) });
   }
 
   /** True for a deputy, whose news were told. */
@@ -161,7 +163,8 @@ export class Watches {
   /** See WATCH-2. */
   #retry(): void {
     let hasRoom = true;
-    const retried = this.#unrecorded.splice(0, RETRIED_MAX);
+    const retried = this.#unrecorded.splice(0, RETRIED_MAX + this.#newcomers);
+    this.#newcomers = 0;
     if (this.#unrecorded.length > 0) this.#retryLater();
     for (const watch of retried) {
       const { peer, watched } = watch;

@@ -215,3 +215,28 @@ it('FEED-1: reads all keys when two connections have not brought a change', asyn
     expect(view.history.length).toBe(length);
   }
 });
+
+it('FEED-1: a group that is quiet is not read again', async () => {
+  const { time, tick, view } = await following(() => [group(0, 5)]);
+  const load = vi.spyOn(view, 'load');
+  for (let times = 0; times < 4; times++) {
+    await tick();
+    await time.run(SILENCE_MS);
+  }
+  expect(load).not.toHaveBeenCalled();
+});
+
+it('FEED-1: a connection is not silent while a message comes', async () => {
+  const { time, gateway, tick } = await following(() => [group(0, 5)]);
+  const stream = vi.spyOn(gateway as FeedOptions['gateway'], 'stream');
+  const first = await tick();
+  await time.run(SILENCE_MS);
+  stream.mock.lastCall?.[2]?.();
+  expect(await tick()).toBe(first);
+});
+
+it('FEED-1: does not ask again for a last revision that is too large', async () => {
+  const { tick } = await following(() => [group(0, 5)]);
+  await (await tick()).write(undefined, { code: RESOURCE_EXHAUSTED });
+  expect((await tick()).from).toBe('6');
+});

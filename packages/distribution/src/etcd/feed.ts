@@ -5,7 +5,8 @@
  *
  * FEED-1: changes come whole. To cut them into fragments takes etcd the square of their number:
  *   minutes for the end of a session with 60,000 claims. Where they are too large for a message, or
- *   a new connection has not brought them either, all keys are read again.
+ *   a new connection has not brought a command either, all keys are read again. A connection on
+ *   which a message is coming is not silent.
  */
 import type { Clock } from '@ganglion/runtime/contract';
 import { OUT_OF_RANGE, RESOURCE_EXHAUSTED } from './gateway.js';
@@ -61,6 +62,8 @@ export class Feed {
   #lastMs = 0;
   /** Of the group, as etcd has told it at the last silence. */
   #dueRevision = 0;
+  /** A watch from it was too large. If it is still the last one, it is so itself. */
+  #largeRevision = -1;
   #isClosed = false;
 
   constructor(options: FeedOptions) {
@@ -137,10 +140,12 @@ export class Feed {
   async #watch(): Promise<void> {
     const { prefix, gateway, view, clock } = this.#options;
     // Not from the next: were that the revision of a compaction, etcd 3.4.23 would leave out its
-    // deletions and not say so.
-    const range = { ...allBelow(prefix), start_revision: String(view.revision) };
-    this.#lastMs = clock.monotonicMs();
-    const stream = await gateway.stream('/v3/watch', { create_request: range });
+    // deletions and not say so. That is risked only where this one cannot be had.
+    const from = view.revision + (view.revision === this.#largeRevision ? 1 : 0);
+    const range = { ...allBelow(prefix), start_revision: String(from) };
+    const heard = (): void => void (this.#lastMs = clock.monotonicMs());
+    heard();
+    const stream = await gateway.stream('/v3/watch', { create_request: range }, heard);
     this.#stream = stream;
     if (this.#isClosed) stream?.close();
     for await (const message of stream?.messages ?? []) {
@@ -164,6 +169,7 @@ export class Feed {
     this.#lastMs = clock.monotonicMs();
     if (result === undefined || result.canceled === true) {
       const isTooLarge = (error?.code ?? error?.grpc_code) === RESOURCE_EXHAUSTED;
+      if (isTooLarge) this.#largeRevision = view.revision;
       this.#isBehind = isTooLarge || result?.compact_revision !== undefined;
       return false;
     }

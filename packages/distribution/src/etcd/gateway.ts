@@ -72,11 +72,15 @@ export interface Stream {
 }
 
 /** The messages of an answer, one a line. */
-async function* linesOf(response: IncomingMessage): AsyncGenerator<string, void> {
+async function* linesOf(
+  response: IncomingMessage,
+  heard?: () => void,
+): AsyncGenerator<string, void> {
   response.setEncoding('utf8');
   let parts: string[] = [];
   let length = 0;
   for await (const text of response as AsyncIterable<string>) {
+    heard?.();
     const [first = '', ...others] = text.split('\n');
     parts.push(first);
     length += first.length;
@@ -194,8 +198,8 @@ export class Gateway {
     }
   }
 
-  /** Begins a call whose answer goes on. */
-  async stream(path: string, body: object): Promise<Stream | undefined> {
+  /** Begins a call whose answer goes on. `heard` is called at each part of a message. */
+  async stream(path: string, body: object, heard?: () => void): Promise<Stream | undefined> {
     const login = await this.login();
     if (login.kind !== 'done') return undefined;
     const { endpoint } = this;
@@ -211,7 +215,7 @@ export class Gateway {
     };
     async function* messages(): AsyncGenerator<unknown, void> {
       try {
-        for await (const line of linesOf(await response)) yield JSON.parse(line);
+        for await (const line of linesOf(await response, heard)) yield JSON.parse(line);
       } catch (error) {
         // As gRPC tells of a message that is too large.
         if (error instanceof RangeError) yield { error: { code: RESOURCE_EXHAUSTED } };

@@ -116,3 +116,15 @@ it('a lease is lost whose claim is not among all keys', async () => {
   await look();
   expect((await lease).isHeld()).toBe(false);
 });
+
+it('a release ends when its claim has', async () => {
+  const { leases, look } = scene();
+  const lease = leases.acquire('x', undefined);
+  const released = vi.fn<() => void>();
+  await look();
+  void (await lease).release().then(released);
+  await look();
+  expect(released).not.toHaveBeenCalled();
+  await look(1);
+  expect(released).toHaveBeenCalledOnce();
+});

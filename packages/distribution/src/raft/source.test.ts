@@ -1,5 +1,6 @@
 import { seededRandom } from '@ganglion/runtime';
 import { expect, it } from 'vitest';
+import { noticeOf } from './group-message.js';
 import { Source } from './source.js';
 
 const MEMBERS = ['a', 'b', 'c'];
@@ -95,4 +96,17 @@ it('SOURCE-2: does not wait for a sender that is lost', () => {
   pass(10);
   contacts[0] = 'b';
   expect(source.next(MEMBERS, true)).toBe('b');
+});
+
+it.for([[2 ** 50, 1], [2 ** 24, 9]] as const)('SOURCE-2: no wait is endless: %j', ([bytes, n]) => {
+  const { source, pass } = sourceOf(['a']);
+  source.next(MEMBERS, true);
+  for (let times = 0; times < n; times += 1) source.coming('a', bytes);
+  pass(2_100);
+  expect(source.next(MEMBERS, true)).toBe('a');
+});
+
+it('SOURCE-2: a small answer comes without a notice', () => {
+  const answer = { from: 'a', to: 'b', term: 1, leader: 'a', committed: 0, entries: [] };
+  expect(noticeOf({ ...answer, kind: 'fetched', snapshot: undefined })).toBeUndefined();
 });

@@ -6,6 +6,8 @@ const PAUSE_TICKS = 5;
 const PATIENCE_TICKS = 10;
 /** The slowest way of a large answer that is waited for: 650 kB a second by default. */
 const TICK_BYTES_MIN = 32_768;
+/** No answer has more time than one of this size, whatever is said of it. */
+const COMING_BYTES_MAX = 2 ** 26;
 /** Answers in a row without a leader, after which any node is asked once. */
 const UNLED_MAX = 4;
 
@@ -72,7 +74,8 @@ export class Source {
 
   /** A node has begun to send an answer of so many bytes. */
   coming(from: string, bytes: number): void {
-    if (from === this.#asked) this.#patience += bytes / TICK_BYTES_MIN;
+    if (from !== this.#asked) return;
+    this.#patience = PATIENCE_TICKS + Math.min(bytes, COMING_BYTES_MAX) / TICK_BYTES_MIN;
   }
 
   /**

@@ -70,3 +70,14 @@ it.each([[2, 'b'], [3, 'c']])('so does one that waits ahead, for %i', async (ind
   for (const texts of [['a', 'b'], ['c'], ['d', 'e', 'f']]) history.appendAll(packed(...texts));
   expect((await next).value).toEqual({ index, command: new TextEncoder().encode(text) });
 });
+
+it('small commands do not keep the buffers that they came in', () => {
+  const history = new History({ retainedMax: 100, retainedBytesMax: 100 });
+  for (let n = 0; n < 50; n += 1) {
+    const traffic = new Uint8Array(65_536);
+    traffic.set(packed('a').bytes);
+    history.appendAll({ count: 1, bytes: traffic.subarray(0, 5) });
+  }
+  expect(history.retained().flatMap(textsOf)).toEqual(Array(50).fill('a'));
+  expect(new Set(history.retained().map(({ bytes }) => bytes.buffer)).size).toBe(1);
+});

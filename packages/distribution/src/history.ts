@@ -6,11 +6,16 @@
  * the window never holds more than its limits; (3) nobody waits once it is ended; (4) a reader that
  * waits misses nothing of what comes before its next turn, however much that is.
  */
+import { bytePool } from '@ganglion/runtime';
 import type { Committed } from './contract.js';
 import { copyOf } from './copy-of.js';
 import { DistributionError } from './errors.js';
 import type { Packed } from './packed.js';
 import { commandAt, endOf, pack, lengthAt, sizeOf } from './packed.js';
+
+const SLAB_BYTES = 65_536;
+/** A shorter run is copied: as a view it would keep all that came with it, uncounted. */
+const VIEW_BYTES_MIN = 4_096;
 
 /** Limits of the window. */
 export interface HistoryLimits {
@@ -27,6 +32,7 @@ interface Run extends Packed {
 /** A bounded sequence of commands with any number of readers. */
 export class History {
   readonly #limits: HistoryLimits;
+  readonly #pool = bytePool(SLAB_BYTES);
   #runs: Run[] = [];
   /** Runs at the beginning of which nothing is retained. */
   #dropped = 0;
@@ -59,8 +65,8 @@ export class History {
   }
 
   /** Appends commands and returns the last one's index. The bytes must not change any more. */
-  appendAll(commands: Packed): number {
-    this.#add(commands);
+  appendAll({ count, bytes }: Packed): number {
+    this.#add({ count, bytes: bytes.length < VIEW_BYTES_MIN ? this.#pool.copyOf(bytes) : bytes });
     const { retainedMax, retainedBytesMax } = this.#limits;
     while (this.#length - this.#firstIndex >= retainedMax || this.#bytes > retainedBytesMax) {
       this.#drop();

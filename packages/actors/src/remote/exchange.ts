@@ -262,7 +262,7 @@ export class Exchange {
   }
 
   #forget(peer: Peer): void {
-    this.#peers.leave(peer);
+    this.#peers.leave(peer, this.#thread.clock.monotonicMs());
     for (const parcel of peer.takeWaiting()) this.#returned(peer.id, parcel, 'notDelivered');
     this.#incoming.forget(peer);
     this.#watches.forget(peer);

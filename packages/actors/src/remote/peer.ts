@@ -77,6 +77,11 @@ export class Peer implements PackTarget {
     this.state = state;
   }
 
+  /** The same node, of which nothing else is known. */
+  blank(): Peer {
+    return new Peer({ seat: this.#seat, pack: this.#pack, onFull: this.#onFull }, this);
+  }
+
   /** All that stand for an actor of the node. */
   standInsOf({ low, high }: IdWords): readonly StandIn[] {
     return [...this.standIns.get(idKey(low, high)) ?? []];

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import type { ClusterSeat } from '../contract/cluster.js';
 import { FrameKind } from './frame.js';
-import type { Peer } from './peer.js';
-import { GONE_MAX, Peers } from './peers.js';
+import type { Peer, StandIn } from './peer.js';
+import { GONE_MAX, GONE_WHOLE_MS, Peers } from './peers.js';
 
 test('of the nodes that are gone the last are remembered, however many ids come and go', () => {
   const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, () => undefined);
   const pass = (id: string, number: number): void =>
-    peers.leave(peers.meet({ id, number, state: 'alive' }) as Peer);
+    peers.leave(peers.meet({ id, number, state: 'alive' }) as Peer, 0);
   pass('again', 2);
   pass('once', 3);
   pass('again', 4);
@@ -33,4 +33,15 @@ test('nodes share packs when there have been many', () => {
   for (let n = 0; n <= 64; n++)
     peers.meet({ id: `${n}`, number: 2 + n, state: 'alive' })?.send(FrameKind.tell, {});
   expect(sent).toEqual(['0']);
+});
+
+test('of a node that is long gone the stand-ins are forgotten, and not that it is gone', () => {
+  const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, () => undefined);
+  const kept = [0, GONE_WHOLE_MS - 1, GONE_WHOLE_MS].map((nowMs, n) => {
+    const peer = peers.meet({ id: `pod ${n}`, number: 2 + n, state: 'alive' }) as Peer;
+    peer.remember(7, {} as StandIn);
+    peers.leave(peer, nowMs);
+    return peers.addressee('pod 0', { low: 7, high: 2 << 16 })?.ended.size;
+  });
+  expect([kept, peers.isGone(2)]).toEqual([[1, 1, 0], true]);
 });

@@ -8,6 +8,8 @@ import type { PeerParts } from './peer.js';
 
 /** Nodes that are remembered when they are gone; an earlier one is a stranger (STRANGER-1). */
 export const GONE_MAX = 1_024;
+/** After so long only id and number are: its stand-ins take up to 200 kB. */
+export const GONE_WHOLE_MS = 60_000;
 /** So many nodes have a pack of their own, in which frames for them gather side by side. */
 const PACKS_MAX = 64;
 
@@ -21,6 +23,8 @@ export class Peers {
   readonly #byId = new Map<string, Peer>();
   /** The last one of each id that is gone, for what a link still gives back. */
   readonly #gone = new Map<string, Peer>();
+  /** Those of them that are still whole, by id, and when they went. */
+  readonly #goneMs = new Map<string, number>();
   readonly #looped: Parcel[] = [];
   #all: readonly Peer[] | undefined;
 
@@ -86,11 +90,11 @@ export class Peers {
     return peer;
   }
 
-  leave(peer: Peer): void {
+  leave(peer: Peer, nowMs: number): void {
     this.#byId.delete(peer.id);
     this.#all = undefined;
-    // Their links have given back what they had.
-    for (const earlier of this.#gone.values()) earlier.trimEnded();
+    this.#trimGone(nowMs);
+    this.#goneMs.set(peer.id, nowMs);
     this.#gone.delete(peer.id);
     this.#gone.set(peer.id, peer);
     const [oldest] = this.#gone.keys();
@@ -101,6 +105,17 @@ export class Peers {
   addressee(id: string, { high }: IdWords): Peer | undefined {
     const known = [this.#byId.get(id), this.#gone.get(id)];
     return known.find((peer) => peer?.number === high >>> 16) ?? known[0];
+  }
+
+  /** Their links have given back what they had. Mail that still waits here keeps its own `Peer`. */
+  #trimGone(nowMs: number): void {
+    for (const [id, sinceMs] of this.#goneMs) {
+      const peer = this.#gone.get(id);
+      peer?.trimEnded();
+      if (nowMs < sinceMs + GONE_WHOLE_MS) continue;
+      this.#goneMs.delete(id);
+      if (peer !== undefined) this.#gone.set(id, peer.blank());
+    }
   }
 
   #make(neighbour: Neighbour, seat: PeerParts['seat']): Peer {

@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events';
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { Consensus, Lease } from '../contract.js';
@@ -27,4 +28,18 @@ it('a lease that comes too late is given back, and nobody minds if that fails', 
   await eventLoopTurn();
   process.off('unhandledRejection', listener);
   expect([releases, unhandled]).toEqual([1, []]);
+});
+
+it('a wait for a lease that is ended leaves the line, and its signal', async () => {
+  const facade = new ConsensusFacade(single({ id: 'a', leaseWaitersMax: 1 }));
+  const { signal } = new AbortController();
+  const outage = new DistributionError('DISTRIBUTION_NO_QUORUM', 'there is no leader');
+  await facade.lease('trainer', signal);
+  for (let times = 0; times < 3; times += 1) {
+    const standby = facade.lease('trainer', signal).catch((error: unknown) => error);
+    await eventLoopTurn();
+    facade.endCalls(outage);
+    expect(await standby).toBe(outage);
+  }
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
 });

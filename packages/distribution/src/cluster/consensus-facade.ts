@@ -51,8 +51,20 @@ export class ConsensusFacade implements Consensus {
     }
   }
 
+  /** A call that is ended here leaves the line: who asks again would else be in it twice. */
   async lease(name: string, signal?: AbortSignal): Promise<Lease> {
-    return this.#pass(() => this.#inner.lease(name, signal), releaseLate);
+    const wait = new AbortController();
+    const abort = (): void => wait.abort(signal?.reason);
+    if (signal?.aborted === true) abort();
+    signal?.addEventListener('abort', abort);
+    try {
+      return await this.#pass(() => this.#inner.lease(name, wait.signal), releaseLate);
+    } catch (error) {
+      wait.abort(error);
+      throw error;
+    } finally {
+      signal?.removeEventListener('abort', abort);
+    }
   }
 
   members(): readonly string[] {

@@ -32,6 +32,12 @@ export class LeaseWatch {
         expired.push({ kind: 'expire', node, boot, renewals });
       }
     }
+    if (this.#signs.size > sessions.length) this.#forgetBut(sessions);
     return expired;
+  }
+
+  #forgetBut(sessions: readonly Claimant[]): void {
+    const nodes = new Set(sessions.map(({ node }) => node));
+    for (const node of this.#signs.keys()) if (!nodes.has(node)) this.#signs.delete(node);
   }
 }

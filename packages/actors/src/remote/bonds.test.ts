@@ -201,7 +201,7 @@ test('BOND-2: an exit through one reference ends no later link through another',
   const held = vi.spyOn(Notices.prototype, 'takeReady').mockReturnValue(0);
   second.tell.heard();
   brief.tell.fail();
-  brief.tell.link({ other: second });
+  for (const each of [brief, a.spawn(0, Brief)]) each.tell.link({ other: second });
   for (let round = 0; round < 4; round++) {
     for (const end of a.ends) end.step();
     await a.time.run(100);

@@ -1,7 +1,9 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { ClusterSeat } from '../contract/cluster.js';
+import { FAR, near } from '../fixtures/near-node.js';
 import { FrameKind } from './frame.js';
-import type { Peer, StandIn } from './peer.js';
+import { Peer } from './peer.js';
+import type { StandIn } from './peer.js';
 import { GONE_MAX, GONE_WHOLE_MS, Peers } from './peers.js';
 
 test('of the nodes that are gone the last are remembered, however many ids come and go', () => {
@@ -44,4 +46,28 @@ test('of a node that is long gone the stand-ins are forgotten, and not that it i
     return peers.addressee('pod 0', { low: 7, high: 2 << 16 })?.ended.size;
   });
   expect([kept, peers.isGone(2)]).toEqual([[1, 1, 0], true]);
+});
+
+test('each node is forgotten so once, by the clock of the system', async () => {
+  const { link, system } = near();
+  const forgetting = vi.spyOn(Peer.prototype, 'blank');
+  for (let n = 1; n <= 3; n++) {
+    for (const state of ['alive', 'gone'] as const)
+      link.handler?.changed({ id: `pod ${n}`, number: FAR + n, state });
+    await system.time.run(GONE_WHOLE_MS);
+  }
+  const times = forgetting.mock.calls.length;
+  forgetting.mockRestore();
+  expect(times).toBe(2);
+});
+
+test('of all stand-ins that end with a node the last are kept when the next goes', () => {
+  const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, () => undefined);
+  const all = ['b', 'c'].map((id, n) => peers.meet({ id, number: 2 + n, state: 'alive' }) as Peer);
+  for (const peer of all) {
+    peer.state = 'gone';
+    peers.leave(peer, 0);
+    for (let key = 0; key < 2_000; key++) peer.remember(key, {} as StandIn);
+  }
+  expect(all.map(({ ended }) => ended.size)).toEqual([1_024, 2_000]);
 });

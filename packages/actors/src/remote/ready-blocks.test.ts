@@ -7,10 +7,11 @@ import { far, near, standIn, Total } from '../fixtures/near-node.js';
 import type { Near } from '../fixtures/near-node.js';
 import { ref, reply, u32 } from '../kinds.js';
 import { ActorBlock } from '../layouts.js';
-import { FIRST_WORKER_THREAD } from '../phases.js';
+import { FIRST_WORKER_THREAD, Signal } from '../phases.js';
 import { Relations } from '../relations.js';
+import { imageOf, placeActor } from '../spawn.js';
 import { FrameKind } from './frame.js';
-import { LOOKS_MAX } from './ready-blocks.js';
+import { LOOKS_MAX, ReadyBlocks } from './ready-blocks.js';
 
 const Linker = actor(import.meta.url, 'Linker', {
   state: { friend: ref() },
@@ -247,4 +248,73 @@ test('BORDER-6: also a stand-in whose block is still in the stack of a worker', 
   await system.settle();
   const { find, unresolved, tell } = FrameKind;
   expect(link.sent.slice(-3).map(({ kind }) => kind)).toEqual([find, unresolved, tell]);
+});
+
+/** A watched actor that may start again. Returns what signals it, unseen by the control thread. */
+function restartable({ system, link }: Near): (...signals: readonly number[]) => void {
+  const { main, workers } = system;
+  const placement = { thread: workers[0].thread.index, isPinned: false };
+  const { low, high } =
+    placeActor(main, imageOf(main, Total, undefined), { placement, restartType: 1, parent: 0 });
+  link.receive(FrameKind.watch, { low, high: link.number << 16 });
+  return (...signals) => {
+    for (const bits of signals) {
+      main.mail.notices.signal(low, high, bits);
+      system.step(0);
+    }
+  };
+}
+
+/** A watched actor with a link to the other node. */
+async function linked(here: Near): Promise<ActorRef<typeof Linker>> {
+  const { system, link } = here;
+  const linker = system.spawn(0, Linker, { friend: await standIn(here, 7) });
+  void linker.ask.confirm();
+  await system.settle();
+  link.receive(FrameKind.watch, { low: linker.id.index, high: link.number << 16 });
+  return linker;
+}
+
+test('WATCH-3: a look tells all exits that it finds of one actor', async () => {
+  const here = node();
+  const [twice, once] = [restartable(here), restartable(here)];
+  await here.system.settle();
+  twice(Signal.killed, Signal.start, Signal.killed);
+  once(Signal.killed);
+  stepControl(here);
+  expect(kindsOf(here, FrameKind.exit)).toHaveLength(3);
+});
+
+test('WATCH-1: an exit is not told as the end that comes while links are told', async () => {
+  const here = node();
+  const [early, late] = [restartable(here), restartable(here)];
+  await here.system.settle();
+  early(Signal.killed, Signal.end);
+  late(Signal.killed, Signal.start);
+  const telling = vi.spyOn(ReadyBlocks.prototype, 'tellLinks');
+  telling.mockImplementationOnce(() => late(Signal.shutdown, Signal.end));
+  await here.system.settle();
+  telling.mockRestore();
+  const { exit, end } = FrameKind;
+  expect(kindsOf(here, exit, end)).toEqual([end, exit, end]);
+});
+
+test('READY-3: an unlink leaves before an end that is found with a mere exit', async () => {
+  const here = node();
+  const signal = restartable(here);
+  const linker = await linked(here);
+  signal(Signal.killed);
+  linker.tell.part();
+  here.system.step(0);
+  await here.system.settle();
+  expect(kindsOf(here, FrameKind.unlink, FrameKind.end)).toEqual([FrameKind.unlink, FrameKind.end]);
+});
+
+test('READY-3, WATCH-2: and before one that is found without a monitor', async () => {
+  const here = near({ behaviours: [Total, Linker], relations: 1 });
+  (await linked(here)).tell.part();
+  here.system.step(0);
+  here.system.time.advance(100);
+  await here.system.settle();
+  expect(kindsOf(here, FrameKind.unlink, FrameKind.end)).toEqual([FrameKind.unlink, FrameKind.end]);
 });

@@ -1,7 +1,9 @@
 /** Supervision trees that the cluster has once, on stepped nodes in virtual time. */
+import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
+import { near } from '../fixtures/near-node.js';
 import { settled } from '../fixtures/stepping.js';
 import { ref, reply, u32, value } from '../kinds.js';
 import { child, supervisor, template } from '../supervisor-spec.js';
@@ -209,4 +211,19 @@ test('mail for a temporary child that has ended waits for the next start of its 
   expect(begun).toEqual(['temp 1']);
   nodes.change('a', 'gone');
   expect([await settled(nodes, temp.ask.orders()), temp.id.node]).toEqual([3, 2]);
+});
+
+test('PACE-1: a burst of trees leaves timers a turn', async () => {
+  const time = virtualTime();
+  let asked = 0;
+  const clock = { ...time.clock, monotonicMs: () => time.clock.monotonicMs() + asked };
+  const { link, system } = near({ behaviours: [Clerk], time: { ...time, clock } });
+  let askedAtTimer = Infinity;
+  link.lease = () => new Promise(() => {
+    if (asked++ === 0) time.timers.after(0, () => void (askedAtTimer = asked));
+  });
+  for (let n = 0; n < 100; n += 1) system.singleton(`tree${n}`, back);
+  for (let n = 0; n < 100; n += 1) for (const end of system.ends) end.step();
+  await system.settle();
+  expect([askedAtTimer < 50, asked]).toEqual([true, 100]);
 });

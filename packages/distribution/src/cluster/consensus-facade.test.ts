@@ -43,3 +43,8 @@ it('a wait for a lease that is ended leaves the line, and its signal', async () 
   }
   expect(getEventListeners(signal, 'abort')).toEqual([]);
 });
+
+it('CONSENSUS-6: a signal that was aborted before gets no lease, but its reason', async () => {
+  const facade = new ConsensusFacade(single({ id: 'a' }));
+  await expect(facade.lease('trainer', AbortSignal.abort('enough'))).rejects.toBe('enough');
+});

@@ -240,3 +240,27 @@ it('FEED-1: does not ask again for a last revision that is too large', async () 
   await (await tick()).write(undefined, { code: RESOURCE_EXHAUSTED });
   expect((await tick()).from).toBe('6');
 });
+
+it('FEED-1: asks again for the revisions after one that was too large', async () => {
+  const { tick } = await following(() => [group(0, 5)]);
+  await (await tick()).write(undefined, { code: RESOURCE_EXHAUSTED });
+  const wire = await tick();
+  await wire.write({ events: [{ kv: group(0, 8) }] });
+  wire.close();
+  await eventLoopTurn();
+  expect((await tick()).from).toBe('8');
+});
+
+it('FEED-1: and for one that was refused for another reason', async () => {
+  const { tick, wires } = await following(() => [group(0, 5)]);
+  await (await tick()).write({ canceled: true });
+  await tick();
+  expect(wires.map(({ from }) => from)).toEqual(['5', '5']);
+});
+
+it('a connection that replaces a silent one has its own time', async () => {
+  const { time, tick } = await following(() => [group(0, 5)]);
+  await tick();
+  await time.run(SILENCE_MS);
+  expect(await tick()).toBe(await tick());
+});

@@ -161,3 +161,14 @@ it.each([
   expect((await gateway.call('/a', {})).kind).toBe('lost');
   expect(gateway.endpoint).toBe(endpoint);
 });
+
+it('FEED-1: a part of a message is heard before the rest has come', async () => {
+  const rests: (() => void)[] = [];
+  const endpoint = await serve(({ url }, response) => {
+    if (url === login) return void response.writeHead(isOpen[0]).end(isOpen[1]);
+    response.write('{"result":');
+    rests.push(() => response.end('1}\n'));
+  });
+  const stream = await gatewayTo([endpoint]).stream('/v3/watch', {}, () => rests.pop()?.());
+  expect((await stream?.messages[Symbol.asyncIterator]().next())?.value).toEqual({ result: 1 });
+});

@@ -95,8 +95,7 @@ test('CLUSTER-C5: who keeps asking for a lease without a majority is in line onc
   const leases = Promise.all([a.seat.lease('one'), b.seat.lease('other')]);
   await time.run(500);
   // Each place in line that nobody waits at takes an epoch, and two entries of the log.
-  // The first was taken back, but may have been in the log by then.
-  expect((await leases).map(({ epoch }) => epoch).toSorted()).toBeOneOf([[1, 2], [2, 3]]);
+  expect((await leases).map(({ epoch }) => epoch).toSorted()).toEqual([2, 3]);
 });
 
 test('ACTORS_OPTION_INVALID: a node that cannot have a seat frees its storage', async () => {

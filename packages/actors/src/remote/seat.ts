@@ -97,7 +97,7 @@ class MemberSeat implements ClusterSeat {
 
   async lease(name: string, signal?: AbortSignal): Promise<Lease> {
     const { consensus } = this.#cluster;
-    // A call that has failed takes room until there is a leader; each one more would too.
+    // A call that has failed stays in line until there is a leader; each further name would too.
     if (consensus.status().leader !== undefined) this.#refusal = undefined;
     if (this.#refusal !== undefined) throw this.#refusal;
     try {

@@ -5,6 +5,10 @@ import type { Consensus, Lease } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { single } from '../single/single.js';
 import { ConsensusFacade } from './consensus-facade.js';
+import { topic } from './topic.js';
+
+const FULL = 'DISTRIBUTION_LEASE_QUEUE_FULL';
+const outage = new DistributionError('DISTRIBUTION_NO_QUORUM', 'there is no leader');
 
 it('a lease that comes too late is given back, and nobody minds if that fails', async () => {
   const grants: ((lease: Lease) => void)[] = [];
@@ -30,21 +34,49 @@ it('a lease that comes too late is given back, and nobody minds if that fails', 
   expect([releases, unhandled]).toEqual([1, []]);
 });
 
-it('a wait for a lease that is ended leaves the line, and its signal', async () => {
+it('LEASE-CLAIMS-1: who asks again after each outage is in line once', async () => {
   const facade = new ConsensusFacade(single({ id: 'a', leaseWaitersMax: 1 }));
   const { signal } = new AbortController();
-  const outage = new DistributionError('DISTRIBUTION_NO_QUORUM', 'there is no leader');
-  await facade.lease('trainer', signal);
+  const held = await facade.lease('trainer', signal);
   for (let times = 0; times < 3; times += 1) {
     const standby = facade.lease('trainer', signal).catch((error: unknown) => error);
     await eventLoopTurn();
     facade.endCalls(outage);
     expect(await standby).toBe(outage);
   }
+  const last = facade.lease('trainer');
   expect(getEventListeners(signal, 'abort')).toEqual([]);
+  await expect(facade.lease('trainer')).rejects.toHaveProperty('code', FULL);
+  await held.release();
+  await eventLoopTurn();
+  expect((await last).isHeld()).toBe(true);
 });
 
 it('CONSENSUS-6: a signal that was aborted before gets no lease, but its reason', async () => {
   const facade = new ConsensusFacade(single({ id: 'a' }));
   await expect(facade.lease('trainer', AbortSignal.abort('enough'))).rejects.toBe('enough');
+});
+
+it.for([
+  ['outage', 'grant'], ['outage', 'abort'], ['outage', 'stop'], ['abort'], ['stop'],
+] as const)('LEASE-CLAIMS-1: nothing stays of a claim without a caller (%#)', async (events) => {
+  const inner = single({ id: 'a', leaseWaitersMax: 1 });
+  const facade = topic(inner, 't') as ConsensusFacade;
+  const held = await inner.lease('t:trainer');
+  const wait = new AbortController();
+  void facade.lease('trainer', wait.signal).catch(() => undefined);
+  const happen = {
+    outage: () => facade.endCalls(outage),
+    grant: () => held.release(),
+    abort: () => wait.abort(),
+    stop: () => facade.stop(),
+  };
+  for (const event of events) {
+    await happen[event]();
+    await eventLoopTurn();
+  }
+  expect(getEventListeners(wait.signal, 'abort')).toEqual([]);
+  const next = (events.at(-1) === 'stop' ? topic(inner, 't') : facade).lease('trainer');
+  await held.release();
+  expect((await next).isHeld()).toBe(true);
 });

@@ -4,10 +4,12 @@ import type {
 } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { inDoubt } from '../in-doubt.js';
+import { LeaseClaims } from './lease-claims.js';
 
 /** See the file's header. */
 export class ConsensusFacade implements Consensus {
   readonly name: string;
+  protected readonly claims: LeaseClaims = new LeaseClaims();
   readonly #inner: Consensus;
   /** Rejects each call that waits. */
   readonly #waiting = new Set<(error: DistributionError) => void>();
@@ -51,19 +53,14 @@ export class ConsensusFacade implements Consensus {
     }
   }
 
-  /** A call that is ended here leaves the line: who asks again would else be in it twice. */
   async lease(name: string, signal?: AbortSignal): Promise<Lease> {
-    const wait = new AbortController();
-    const abort = (): void => wait.abort(signal?.reason);
-    if (signal?.aborted === true) abort();
-    signal?.addEventListener('abort', abort);
+    if (this.#stopped !== undefined) throw this.#stopped;
+    const claim = this.claims.take(name);
     try {
-      return await this.#pass(() => this.#inner.lease(name, wait.signal), releaseLate);
+      return await this.#pass(() => claim.ask(this.#inner, signal), releaseLate);
     } catch (error) {
-      wait.abort(error);
+      this.claims.leave(claim);
       throw error;
-    } finally {
-      signal?.removeEventListener('abort', abort);
     }
   }
 

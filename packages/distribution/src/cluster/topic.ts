@@ -72,6 +72,7 @@ class Topic extends ConsensusFacade {
   override async stop(): Promise<void> {
     for (const lease of this.#leases.values()) lease.release().catch(() => undefined);
     this.#leases.clear();
+    this.claims.close();
     await super.stop();
   }
 }

@@ -94,6 +94,12 @@ export class DeviceContext {
     return { backend: name, numericProfile, programs: this.#programs.size };
   }
 
+  /** Whether the incarnation that it was made for has ended. */
+  get isOrphan(): boolean {
+    const { device: { alive, running, incarnation }, generation } = this.#parts;
+    return !alive || incarnation > generation || (incarnation === generation && !running);
+  }
+
   allocate(sizeBytes: number): GpuRef {
     const { device, generation } = this.#parts;
     return { device, generation, pointer: this.#backend.allocate(sizeBytes), sizeBytes };

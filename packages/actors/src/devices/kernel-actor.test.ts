@@ -13,6 +13,7 @@ import { steppedSystem } from '../testing/stepped.js';
 import type { SteppedSystem } from '../testing/stepped.js';
 import { resultOf } from './answer.js';
 import { openBarrier } from './barrier.js';
+import { DeviceContext } from './device-context.js';
 import { deviceSupervisor } from './device-supervisor.js';
 import type { DeviceSupervisorOptions } from './device-supervisor.js';
 import type { GpuRef } from '../contract/gpu-ref.js';
@@ -491,4 +492,18 @@ it('LOSS-4: a resident buffer outlives loads, and not its context', async () => 
     .rejects.toMatchObject({ code: 'ACTORS_RESTARTED' });
   await restarted(kernel, 2);
   expect(await run(kernel.ask.read(back))).toMatchObject({ refused: { code: 'GPU_STALE_SLOT' } });
+});
+
+it('LOSS-7: the context of a killed actor is closed at the next start, and no other', async () => {
+  const bench = await setUp();
+  const { system, kernel, other, restarted } = bench;
+  const kept = await bufferOf(bench, other, [1, 2, 3, 4]);
+  const close = vi.spyOn(DeviceContext.prototype, 'close');
+  onTestFinished(() => close.mockRestore());
+  for (const kills of [1, 2]) {
+    system.exit(kernel, 'killed');
+    await restarted(kernel, kills + 1);
+    expect(close).toHaveBeenCalledTimes(kills);
+  }
+  expect(await numbersOf(bench, kept)).toEqual([1, 2, 3, 4]);
 });

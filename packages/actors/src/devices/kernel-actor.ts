@@ -14,6 +14,8 @@
  * LOSS-5: every start makes a new context, by the same factory. Where there is no device the
  *   start fails; how often it is tried again is for the supervisor to say.
  * LOSS-6: memory that was allocated for an owner is freed when that exits.
+ * LOSS-7: an actor that is killed does not terminate. Its context is closed before the next one is
+ *   made on its thread, which may need the same memory.
  */
 import { createAllocator } from '@ganglion/memory';
 import type { Allocator, Block, HostArena } from '@ganglion/memory/contract';
@@ -46,6 +48,9 @@ const DONE = 0;
 const NOT_LOADED = 1;
 const FIRST_ONLY = 2;
 
+/** Of this thread. Weak: where no start follows a kill, the collector closes the device. */
+const contexts = new Set<WeakRef<DeviceContext>>();
+
 /** What answering needs of `self`. */
 interface Answerer {
   readonly state: DeviceContext;
@@ -62,9 +67,13 @@ export const KernelActor = actor(import.meta.url, 'KernelActor', {
     const device = self.ref;
     const exported = await importBackends(args.backend);
     const allocator = allocatorOf(arenas, args.memory);
+    self.native(closeOrphans);
     const backend = self.native(() =>
       openBackend(exported, args.device, { arenas, allocator }));
-    return new DeviceContext({ backend, arenas, device, generation: device.incarnation + 1 });
+    const generation = device.incarnation + 1;
+    const context = new DeviceContext({ backend, arenas, device, generation });
+    contexts.add(new WeakRef(context));
+    return context;
   },
   terminate: (self) => self.state.close(),
   messages: {
@@ -125,6 +134,16 @@ export const KernelActor = actor(import.meta.url, 'KernelActor', {
   },
   down: (self, { ref: owner }) => orExit(self, (context) => context.freeOf(self, owner)),
 });
+
+/** LOSS-7. A backend may be closed twice. */
+function closeOrphans(): void {
+  for (const weak of contexts) {
+    const context = weak.deref();
+    if (context?.isOrphan === false) continue;
+    contexts.delete(weak);
+    context?.close();
+  }
+}
 
 /** LOSS-6. */
 function allocateFor(

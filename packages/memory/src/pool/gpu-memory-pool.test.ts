@@ -91,6 +91,13 @@ describe('a pool of device memory', () => {
     expect(sizes().at(-1)).toBe(30 + 256 / MIB);
   });
 
+  it('POOL-6: a large block that keeps growing leaves no chunks behind', () => {
+    const { device, pool } = newPool(1_024, { chunkBytes: 3 * MIB });
+    take(pool, 9 * MIB);
+    for (const mib of [3, 10, 11, 12, 10]) pool.free(take(pool, mib * MIB));
+    expect([...device.buffers.values()].map((bytes) => bytes / MIB)).toEqual([9, 3, 12]);
+  });
+
   it('POOL-4: gives back what is wholly free before it says that there is no room', () => {
     const { device, pool } = newPool(64, { chunkBytes: 16 * MIB });
     const blocks = [16, 16, 16, 16].map((mib) => take(pool, mib * MIB));

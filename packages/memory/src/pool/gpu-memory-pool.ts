@@ -12,6 +12,8 @@
  * every chunk that is wholly free goes back and it is asked once more; then the allocation throws,
  * and nothing else has changed.
  * POOL-5: after everything was freed, `trim` leaves the pool without memory.
+ * POOL-6: before a block above `chunkBytes` gets a chunk of its own, smaller such chunks that are
+ * wholly free go back: a device that shares the host's memory may never say that it has none.
  */
 import type { DeviceMemory, DeviceStreams } from '../contract.js';
 import { MemoryError } from '../errors.js';
@@ -206,13 +208,7 @@ class Pool implements GpuMemoryPool {
 
   trim(): number {
     const before = this.#heldBytes;
-    for (const { chunks } of this.#streams) {
-      for (const chunk of chunks.unused()) {
-        chunks.remove(chunk);
-        this.#heldBytes -= chunk.sizeBytes;
-        this.#memory.free(chunk.buffer);
-      }
-    }
+    this.#trimBetween(0, Infinity);
     return before - this.#heldBytes;
   }
 
@@ -225,6 +221,17 @@ class Pool implements GpuMemoryPool {
       freeBytes: this.#heldBytes - this.#takenBytes,
       allocations: this.#allocations,
     };
+  }
+
+  #trimBetween(aboveBytes: number, belowBytes: number): void {
+    for (const { chunks } of this.#streams) {
+      for (const chunk of chunks.unused()) {
+        if (chunk.sizeBytes <= aboveBytes || chunk.sizeBytes >= belowBytes) continue;
+        chunks.remove(chunk);
+        this.#heldBytes -= chunk.sizeBytes;
+        this.#memory.free(chunk.buffer);
+      }
+    }
   }
 
   #free(live: Live): void {
@@ -275,6 +282,7 @@ class Pool implements GpuMemoryPool {
 
   #newChunk(sizeBytes: number): Chunk | undefined {
     const least = alignedBytes(sizeBytes);
+    if (least > this.#chunkBytes) this.#trimBetween(this.#chunkBytes, least);
     const share = alignedDown(Math.floor(this.#heldBytes / 4));
     const grown = Math.max(share, CHUNK_BYTES_MIN, chunkBytesFor(sizeBytes));
     const wanted = Math.max(least, Math.min(grown, this.#chunkBytes));

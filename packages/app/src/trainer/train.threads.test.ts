@@ -58,6 +58,13 @@ describe('a supervised run', { tags: 'long' }, () => {
     expect(notes.filter((text) => /^the loss of step \d+ is (NaN|Inf)/.test(text))).toHaveLength(1);
   });
 
+  it('leaves a result that does not hold the memory of the run', async () => {
+    const { result } = await run({ workers: 1, name: 'copied', epochs: 1 });
+    const { samples, labels, predictions } = result.heldOut;
+    for (const { buffer, byteLength } of [samples, labels, predictions])
+      expect(buffer.byteLength).toBe(byteLength);
+  });
+
   it('NUMERICS-N3: gives a GPT the bits of the run without actors, on two workers', async () => {
     const { tinyGpt } = (await import(GPT.href)) as typeof import('../fixtures/tiny-gpt.js');
     const kills = [{ child: 'Model/layers/residual-1', atStep: 20 }];

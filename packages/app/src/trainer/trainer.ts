@@ -3,7 +3,6 @@ import { createActorSystem } from '@ganglion/actors';
 import type { ActorInfo, ActorSystem, SystemEvent } from '@ganglion/actors';
 import { localNode, nodeLoadProbe, single } from '@ganglion/distribution';
 import type { LocalNode } from '@ganglion/distribution';
-import { createHostArena } from '@ganglion/memory';
 import type { HostArena } from '@ganglion/memory';
 import { nodeRuntime } from '@ganglion/runtime';
 import type { Runtime } from '@ganglion/runtime/contract';
@@ -18,6 +17,7 @@ import type { ResolvedTrainOptions } from './options.js';
 import { createStore, prepare } from './prepare.js';
 import type { Begun, Setup } from './prepare.js';
 import { Returns } from './returns.js';
+import { createRunArena } from './run-arena.js';
 import { startRunTree } from './run-tree.js';
 import type { RunTree } from './run-tree.js';
 import type { TrainResult } from './train.js';
@@ -34,7 +34,7 @@ export async function runTraining(
   const { folder } = setup;
   const release = options.resume ? await folder.lock() : undefined;
   try {
-    const arena = createHostArena({ id: 0, sizeBytes: setup.plan.sizeBytes });
+    const arena = createRunArena(setup.plan.sizeBytes);
     const begun = await createStore(setup, arena);
     const { clock, timers } = runtime;
     const returns = new Returns({ clock, timers, observer: options.observer });
@@ -224,11 +224,12 @@ function resultOf(
     step: store.committed,
     folder: folder.shown,
     tree,
+    // Copies: a view would keep the whole arena.
     heldOut: {
       count: plan.shape.heldOut,
-      samples: samples.subarray(training * sampleSize),
-      labels: store.i32(data.labels).subarray(training * labelsPerSample),
-      predictions: store.i32(predictions),
+      samples: samples.slice(training * sampleSize),
+      labels: store.i32(data.labels).slice(training * labelsPerSample),
+      predictions: store.i32(predictions).slice(),
     },
   };
 }

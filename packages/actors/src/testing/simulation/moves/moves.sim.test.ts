@@ -44,7 +44,7 @@ const FAULTS = [
     what: 'SHARD-8: a holder that does not wait for stragglers',
     seat: generous('stragglers'),
     sentence: /^key \d+: one holder: a turn of epoch \d+ on .* came after/,
-    seed: 7, // nearly half of the schedules show it
+    seed: 2, // half of the schedules show it
   },
   {
     what: 'PLACES-1: a tree without its lease',

@@ -241,12 +241,16 @@ static_assert(offsetof(Relation, lastEvents) == 80);
 struct StandInHeap {
   std::int32_t low;
   std::int32_t high;
-  std::uint8_t reserved[56];
+  double unboundMs;
+  std::int32_t isHandedOut;
+  std::uint8_t reserved[44];
 };
 static_assert(sizeof(StandInHeap) == 64);
 static_assert(offsetof(StandInHeap, low) == 0);
 static_assert(offsetof(StandInHeap, high) == 4);
-static_assert(offsetof(StandInHeap, reserved) == 8);
+static_assert(offsetof(StandInHeap, unboundMs) == 8);
+static_assert(offsetof(StandInHeap, isHandedOut) == 16);
+static_assert(offsetof(StandInHeap, reserved) == 20);
 
 struct SystemBlock {
   std::int32_t actorsUsed;

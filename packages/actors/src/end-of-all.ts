@@ -11,6 +11,8 @@ import { nextId } from './spawn.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
 const { word } = ActorBlock;
+/** Of the system's word `stopping`. */
+const OVER = 2;
 
 /** See the file's header. */
 export function endEverybody(memory: SystemMemory): void {
@@ -28,4 +30,10 @@ export function endEverybody(memory: SystemMemory): void {
   for (let index = 1; index < memory.actorsUsed; index++) end(index);
   const supervisors = plan.sections.system.word + SystemBlock.word.systemActorsUsed;
   for (let used = Atomics.load(words, supervisors); used > 0; used--) end(maxActors + used);
+  Atomics.store(words, plan.sections.system.word + SystemBlock.word.stopping, OVER);
+}
+
+/** True after `endEverybody`. */
+export function isOver({ region: { words, plan } }: SystemMemory): boolean {
+  return Atomics.load(words, plan.sections.system.word + SystemBlock.word.stopping) === OVER;
 }

@@ -139,7 +139,11 @@ export const StandInHeap = struct(64, {
   /** That one's id in the cluster. */
   low: 'i32',
   high: 'i32',
-  reserved: ['u8', 56],
+  /** Since when it stands for no actor, by the monotonic clock. Written before its phase. */
+  unboundMs: 'f64',
+  /** See remote/stand-in-marks.ts. */
+  isHandedOut: 'i32',
+  reserved: ['u8', 44],
 });
 
 /** A thread of the system: main 1, control 2, scheduler workers from 3. */

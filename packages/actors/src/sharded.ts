@@ -2,32 +2,37 @@
 import type { AnyBehaviour } from './contract/behaviour.js';
 import type { ActorRef } from './contract/ref.js';
 import type { KeyedBehaviour, Sharded, ShardedOptions } from './contract/sharding.js';
+import { isOver } from './end-of-all.js';
 import { ActorsError, requireOptions } from './errors.js';
 import { KEY_BYTES_MAX } from './limits.js';
 import { nameKey } from './names-key.js';
+import { KeyPlaces } from './remote/key-places.js';
+import type { KeyPlace } from './remote/key-places.js';
+import { keyRefMaker } from './remote/key-ref.js';
 import { requestActor, requireCluster } from './remote/request.js';
 import type { ActorThread } from './thread.js';
 
 class ShardedActors {
   readonly name: string;
   readonly behaviour: AnyBehaviour;
-  readonly #thread: ActorThread;
-  /** One for each key: two would not keep the order of one sender. */
-  readonly #refs = new Map<string, ActorRef>();
+  readonly #places: KeyPlaces;
+  readonly #refAt: (place: KeyPlace) => ActorRef;
 
   constructor(thread: ActorThread, name: string, behaviour: AnyBehaviour) {
-    this.#thread = thread;
     this.name = name;
     this.behaviour = behaviour;
+    this.#places = new KeyPlaces(thread, (key) => {
+      checkKey(name, key);
+      if (isOver(thread.memory))
+        throw new ActorsError('ACTORS_SYSTEM_STOPPED', `key ${key} of ${name}: the system is over`);
+      return requestActor(thread, behaviour, { sharded: name, key });
+    });
+    this.#refAt = keyRefMaker(thread, this.#places, behaviour);
   }
 
   of(key: string): ActorRef {
-    const known = this.#refs.get(key);
-    if (known?.alive === true) return known;
-    checkKey(this.name, key);
-    const ref = requestActor(this.#thread, this.behaviour, { sharded: this.name, key });
-    this.#refs.set(key, ref);
-    return ref;
+    const place = this.#places.of(key);
+    return place.ref ??= this.#refAt(place);
   }
 }
 

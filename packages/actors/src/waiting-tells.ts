@@ -97,10 +97,15 @@ export class WaitingTells {
     return this.#size;
   }
 
+  /** True if some wait for this receiver. */
+  isFor(low: number, high: number): boolean {
+    return this.#lines.has(keyOf(low, high));
+  }
+
   /** The object behind `ref.tellWait`. @throws what `ref.tell` throws */
   target(low: number, high: number, behaviour: number): object {
     this.#thread.tellTarget(low, high, behaviour);
-    const to = { low, high, key: `${low} ${high}` };
+    const to = { low, high, key: keyOf(low, high) };
     const methods = (this.#thread.programs[behaviour]?.messages ?? []).map((message) => {
       const method: Target[string] = (first, second) =>
         message.bare
@@ -316,6 +321,10 @@ export class WaitingTells {
       if (waiters.size === 0) this.#lines.delete(key);
     }
   }
+}
+
+function keyOf(low: number, high: number): string {
+  return `${low} ${high}`;
 }
 
 /** True if it was sent, false if there is no room. */

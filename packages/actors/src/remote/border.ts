@@ -70,7 +70,7 @@ const ONE_REF: Carried = Object.freeze({ isValue: false, refs: [0] });
 /** Of a reference that names no actor. */
 const NO_ACTOR: IdWords = Object.freeze({ low: 0, high: 0 });
 /** Not zeros: those are an unset field, and the id in block 0, which would take mail. */
-const ENDED: IdWords = Object.freeze({ low: idLow(0, 1), high: 0 });
+export const ENDED: IdWords = Object.freeze({ low: idLow(0, 1), high: 0 });
 
 /** See the file's header. */
 export class Border {

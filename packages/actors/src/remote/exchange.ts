@@ -281,6 +281,7 @@ export class Exchange {
     if (this.#watches.look(index)) return;
     const standIn = this.#standIns.at(index) ?? this.#begin(index, bits);
     if (standIn === undefined) return;
+    if ((bits & Signal.end) !== 0 && this.clusterActors.routes.givenBack(standIn)) return;
     if ((bits & RELATED) !== 0) {
       this.#bonds.look(standIn, bits);
       this.#tethers.look(standIn, bits);

@@ -19,7 +19,7 @@ import { causeBits, postLetter, WITHOUT_PAYLOAD } from '../returned-letters.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Attachments } from './attachments.js';
-import { NO_REFS, valueOf } from './border.js';
+import { ENDED, NO_REFS, valueOf } from './border.js';
 import type { Border, Carried } from './border.js';
 import { NO_CARGO } from './cargo.js';
 import type { Cargo, Entering } from './cargo.js';
@@ -28,6 +28,7 @@ import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Peer, StandIn } from './peer.js';
 import type { Shapes } from './shapes.js';
+import { setHandedOut } from './stand-in-marks.js';
 import { ifRoom } from './stand-ins.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
@@ -123,7 +124,8 @@ export class Letters {
     const carried = this.#carried(behaviour, index, frame.detail);
     const payload =
       behaviour < 0 ? NO_CARGO : ifRoom(() => this.#cargo.enter(peer, carried, frame));
-    const from = lastKnown(peer, { low: frame.fromLow, high: frame.fromHigh }) ?? NOBODY;
+    const from = lastKnown(peer, { low: frame.fromLow, high: frame.fromHigh }) ?? ENDED;
+    this.#handOut(from);
     const header = (frame.detail & LETTER_BITS) | RETURNED_MESSAGE;
     const slot = this.#write({ from, header, index, receiver: behaviour + 1, payload });
     thread.mail.notices.enter(indexOfId(low));
@@ -152,11 +154,17 @@ export class Letters {
     }
     const header = (detail & HOLDS_REFS) | RETURNED_MESSAGE | causeBits(cause);
     const receiver = standIn.behaviour + 1;
+    this.#handOut(standIn);
     const slot = this.#write({ from: standIn, header, index, receiver, payload }, cause);
     this.#address(slot, standIn);
     thread.letters.end(slot, cause);
     thread.mail.notices.enter(indexOfId(sender.low));
     postLetter(thread, slot, sender);
+  }
+
+  /** A letter has a reference to whom it was for. */
+  #handOut({ low, high }: IdWords): void {
+    if (this.#thread.isAlive(low, high)) setHandedOut(this.#thread, low, true);
   }
 
   /** Of a frame of this node's: an actor here, or the stand-in of one whose mail was passed on. */

@@ -29,6 +29,7 @@ import type { Peer, StandIn } from './peer.js';
 import { RemoteAsks } from './remote-asks.js';
 import { sendRepeats } from './repeats.js';
 import type { Shapes } from './shapes.js';
+import { setHandedOut } from './stand-in-marks.js';
 import type { StandIns } from './stand-ins.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
@@ -113,6 +114,7 @@ export class OutgoingMail {
         this.#send(standIn, actor, slot);
       } catch (error) {
         const text = `cannot be reached with it: ${textOf(error)}`;
+        setHandedOut(this.#thread, standIn.low, true);
         refuseRequest(this.#thread, slot, 'ACTORS_VALUE_INVALID', text, 'waiting');
       }
     }

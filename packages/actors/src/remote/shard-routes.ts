@@ -18,6 +18,7 @@ import type { Peer, StandIn } from './peer.js';
 import type { ActorRequest } from './request.js';
 import type { Requests } from './requests.js';
 import { SHARDS, shardOf } from './shard-map.js';
+import { isHandedOut, setHandedOut } from './stand-in-marks.js';
 import type { StandIns } from './stand-ins.js';
 import { missing } from './told-exit.js';
 import type { ToldExit } from './told-exit.js';
@@ -31,6 +32,7 @@ export interface ShardRoutesParts {
   readonly requests: Requests;
   /** The actor of a stand-in has ended, and another will be found. */
   readonly unbind: (standIn: StandIn, exit: ToldExit) => void;
+  readonly end: (standIn: StandIn, exit: ToldExit) => void;
 }
 
 /** Who has a shard. */
@@ -54,6 +56,7 @@ interface Route {
 /** The actor of a key, whoever that is now, with all that stands for it here. */
 interface Target {
   readonly route: Route;
+  readonly key: string;
   /** `keyText` of type and key. */
   readonly text: string;
   readonly standIns: Set<StandIn>;
@@ -78,6 +81,16 @@ export class ShardRoutes {
     this.#adopt(standIn, sharded, name);
   }
 
+  /** That thread has given it back (PLACE-1). It ends, unless it was handed out since. */
+  givenBack(standIn: StandIn): boolean {
+    const target = this.#targets.get(standIn);
+    if (target === undefined || isHandedOut(this.#parts.thread, standIn.low)) return false;
+    this.#asked.delete(standIn);
+    this.#forget(target, standIn);
+    this.#parts.end(standIn, missing('normal', ''));
+    return true;
+  }
+
   /** There may be mail in a stand-in. */
   look(standIn: StandIn): void {
     const target = this.#targets.get(standIn);
@@ -98,7 +111,7 @@ export class ShardRoutes {
     if (target === undefined) return false;
     this.#asked.delete(standIn);
     if (exit.reason === 'behaviourUnknown') {
-      this.#forget(standIn);
+      this.#forget(target, standIn);
       return false;
     }
     const hasRun = standIn.actor !== undefined;
@@ -156,6 +169,7 @@ export class ShardRoutes {
     const known = this.#routeOf(type, shardOf(key))?.targets.get(key)?.standIns.values().next();
     const standIn = known?.value ?? this.#parts.standIns.reserve(peer, behaviour);
     if (known?.value === undefined) this.#adopt(standIn, type, key);
+    setHandedOut(this.#parts.thread, standIn.low, true);
     peer.keys.set(idKey(low, high), standIn);
   }
 
@@ -171,15 +185,17 @@ export class ShardRoutes {
   #adopt(standIn: StandIn, type: string, key: string): void {
     const route = this.#routeOf(type, shardOf(key));
     if (route === undefined) return;
-    const target = route.targets.get(key) ??
-      { route, text: keyText(type, key), standIns: new Set<StandIn>(), retryMs: RETRY_MS.min };
+    const target = route.targets.get(key) ?? {
+      route, key, text: keyText(type, key), standIns: new Set<StandIn>(), retryMs: RETRY_MS.min,
+    };
     route.targets.set(key, target);
     target.standIns.add(standIn);
     this.#targets.set(standIn, target);
   }
 
-  #forget(standIn: StandIn): void {
-    this.#targets.get(standIn)?.standIns.delete(standIn);
+  #forget({ route, key, standIns }: Target, standIn: StandIn): void {
+    standIns.delete(standIn);
+    if (standIns.size === 0) route.targets.delete(key);
     this.#targets.delete(standIn);
   }
 

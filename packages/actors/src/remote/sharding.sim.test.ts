@@ -10,9 +10,11 @@ import type { Random } from '@ganglion/runtime/contract';
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
+import { systemStats } from '../inspect.js';
 import { u32, value } from '../kinds.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
+import { IDLE_MS } from './key-places.js';
 
 const SENDERS = 3;
 const KEYS = Array.from({ length: 6 }, (_, n) => `key ${n}`);
@@ -117,6 +119,7 @@ class Run {
   readonly #hosts = ['a', 'b'];
   readonly #senders: readonly ActorRef<typeof Sender>[];
   #joined = 2;
+  #unusedKeys = 0;
 
   constructor(random: Random) {
     this.#random = random;
@@ -133,6 +136,13 @@ class Run {
     const sender = this.#senders[this.#random.below(SENDERS)];
     const key = KEYS[this.#random.below(KEYS.length)] ?? '';
     sender?.tell.send({ key, times: 1 + this.#random.below(20) });
+  }
+
+  /** To the senders all keys seem idle, while leases see no time pass; a new key looks at them. */
+  giveBack(): void {
+    for (const { thread } of this.nodes.system('a').workers) thread.coarseMs += IDLE_MS;
+    for (const sender of this.#senders)
+      sender.tell.send({ key: `unused ${this.#unusedKeys += 1}`, times: 0 });
   }
 
   join(): void {
@@ -201,7 +211,7 @@ class Run {
 /** Runs it for each seed, with what `happens` in each round. @returns messages that were handled */
 async function explore(
   happens: (run: Run, random: Random) => Promise<void> | void,
-  check: (seed: number) => void,
+  check: (seed: number, run: Run) => void,
 ): Promise<number> {
   let handled = 0;
   for (let seed = 0; seed < SEEDS; seed++) {
@@ -214,7 +224,7 @@ async function explore(
       await run.steps(random.below(60));
     }
     await run.rest(REST_MS);
-    check(seed);
+    check(seed, run);
     handled += account.handledCount;
   }
   return handled;
@@ -250,6 +260,19 @@ test('SHARD-2, SHARD-4: nodes are lost, and no message is handled twice', async 
     if (random.below(12) === 0) await run.lose();
   }, (seed) => {
     expect({ seed, faults: account.close(true) }).toEqual({ seed, faults: [] });
+  });
+  expect(handled).toBeGreaterThan(SEEDS * ROUNDS);
+}, 60_000);
+
+test('PLACE-1: places are given back in the midst of moves, and the order holds', async () => {
+  const handled = await explore(async (run, random) => {
+    comeAndGo(run, random);
+    if (random.below(8) === 0) await run.silence(random.below(2 * LEASE_MS));
+    await run.steps(random.below(30));
+    run.giveBack();
+  }, (seed, { nodes }) => {
+    expect({ seed, faults: account.close(false) }).toEqual({ seed, faults: [] });
+    expect(systemStats(nodes.system('a').main).actors.used).toBeLessThan(ROUNDS);
   });
   expect(handled).toBeGreaterThan(SEEDS * ROUNDS);
 }, 60_000);

@@ -23,6 +23,7 @@ import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { FrameKind } from './frame.js';
 import type { Peer, StandIn } from './peer.js';
+import { setHandedOut, setUnbound } from './stand-in-marks.js';
 import type { ToldExit } from './told-exit.js';
 
 const { plain, word } = ActorBlock;
@@ -80,6 +81,8 @@ export class StandIns {
       actor: undefined, isPaused: false, isMoving: false, exits: 0, lastExit: 0,
     };
     this.#byIndex.set(index, standIn);
+    setHandedOut(this.#thread, low, false);
+    setUnbound(this.#thread, low);
     return standIn;
   }
 
@@ -129,6 +132,7 @@ export class StandIns {
     standIn.isMoving = false;
     standIn.lastExit = 0;
     Atomics.store(words, block + word.exitReason, reasonNumber(exit.reason));
+    setUnbound(this.#thread, standIn.low);
     this.#await(standIn);
     // `exited` has counted a start that did not come.
     if (isTold) Atomics.sub(words, block + word.incarnation, 1);

@@ -1,0 +1,116 @@
+/**
+ * The stand-ins that one thread has made for the keys of a type. A node has few places, and there
+ * is no end of keys: so each new key has the thread give back some that it does not use any more.
+ *
+ * PLACE-1: a key has one place on a thread, since two would not keep the order of one sender. So it
+ *   is given back only when all its mail has left, and no tell waits for it.
+ * PLACE-2: it is kept for good once anybody else may know its id. An id is two words, of which
+ *   nobody counts the copies.
+ * PLACE-3: it stays while it stands for an actor, and for IDLE_MS after. Exits and monitors reach
+ *   an actor through it, and letters of an actor that has ended come back through it.
+ */
+import { indexOfId } from '../actor-id.js';
+import type { ActorRef } from '../contract/ref.js';
+import { waitingFor } from '../mail-account.js';
+import { Signal } from '../phases.js';
+import type { ActorRefObject } from '../ref-object.js';
+import type { ActorThread } from '../thread.js';
+import { isHandedOut, unboundMs } from './stand-in-marks.js';
+
+/** Unused and without an actor for so long, a place may go. */
+export const IDLE_MS = 20_000;
+/** For each new key. At a steady rate there are a seventh more places than IDLE_MS brings keys. */
+export const LOOKS = 4;
+
+/** Of one key. */
+export interface KeyPlace {
+  readonly key: string;
+  readonly standIn: ActorRefObject;
+  /** `ended`: by itself, as when the key's node has another version of the behaviour. */
+  state: 'loose' | 'kept' | 'givenBack' | 'ended';
+  usedMs: number;
+  /** What `Sharded.of` has made of it. */
+  ref: ActorRef | undefined;
+}
+
+/** See the file's header. */
+export class KeyPlaces {
+  readonly #thread: ActorThread;
+  readonly #request: (key: string) => ActorRefObject;
+  readonly #byKey = new Map<string, KeyPlace>();
+  /** Those that were loose at the last look, in no order, and which is looked at next. */
+  readonly #loose: KeyPlace[] = [];
+  #next = 0;
+
+  /** @param request makes a stand-in for a key */
+  constructor(thread: ActorThread, request: (key: string) => ActorRefObject) {
+    this.#thread = thread;
+    this.#request = request;
+  }
+
+  /** Undefined if the key has none. */
+  find(key: string): KeyPlace | undefined {
+    const known = this.#byKey.get(key);
+    return known?.standIn.alive === true ? known : undefined;
+  }
+
+  /** The place of a key, made if it has none. @throws what `request` throws */
+  of(key: string): KeyPlace {
+    return this.find(key) ?? this.#make(key);
+  }
+
+  /** The stand-in of a place, for a message now. */
+  use(place: KeyPlace): ActorRefObject {
+    place.usedMs = this.#nowMs();
+    return place.standIn;
+  }
+
+  #make(key: string): KeyPlace {
+    const usedMs = this.#nowMs();
+    // First, so that a node without room has some again soon.
+    for (let look = Math.min(LOOKS, this.#loose.length); look > 0; look--) this.#look(usedMs);
+    const standIn = this.#request(key);
+    const place: KeyPlace = { key, standIn, state: 'loose', usedMs, ref: undefined };
+    this.#byKey.set(key, place);
+    this.#loose.push(place);
+    return place;
+  }
+
+  #look(nowMs: number): void {
+    const loose = this.#loose;
+    if (this.#next === 0) this.#next = loose.length;
+    const place = loose[--this.#next];
+    if (place.state === 'loose' && nowMs - place.usedMs >= IDLE_MS) this.#giveBack(place, nowMs);
+    if (place.state === 'loose') return;
+    loose[this.#next] = loose[loose.length - 1];
+    loose.pop();
+  }
+
+  /** Unless a rule says no. */
+  #giveBack(place: KeyPlace, nowMs: number): void {
+    const thread = this.#thread;
+    const { low, high, alive } = place.standIn;
+    if (!alive) this.#drop(place, 'ended');
+    else if (isHandedOut(thread, low)) place.state = 'kept';
+    else if (this.#isIdle(place.standIn, nowMs)) {
+      this.#drop(place, 'givenBack');
+      thread.mail.notices.signal(low, high, Signal.end);
+    }
+  }
+
+  /** In this order: mail leaves only for an actor that runs, whose end is dated before it shows. */
+  #isIdle({ low, high }: ActorRefObject, nowMs: number): boolean {
+    const thread = this.#thread;
+    if (waitingFor(thread, indexOfId(low)) > 0 || thread.waits.isFor(low, high)) return false;
+    return !thread.isRunning(low, high) && nowMs - unboundMs(thread, low) >= IDLE_MS;
+  }
+
+  #drop(place: KeyPlace, state: KeyPlace['state']): void {
+    place.state = state;
+    if (this.#byKey.get(place.key) === place) this.#byKey.delete(place.key);
+  }
+
+  #nowMs(): number {
+    return this.#thread.coarseMs || this.#thread.clock.monotonicMs();
+  }
+}

@@ -37,7 +37,7 @@ export function keyRefMaker(
   return (place) => new KeyRef(type, place);
 }
 
-/** A class, since closures for each reference made tells to many keys a third slower. */
+/** A class, so that a key costs one object, and not a closure for each message. */
 function senderMaker(way: Way, messages: readonly string[]): SenderMaker {
   class KeySender {
     readonly [REF]: KeyRef;

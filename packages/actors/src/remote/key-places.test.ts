@@ -1,5 +1,5 @@
 /** Keys give their places back, and their references go on. Nodes are stepped in one thread. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { endEverybody } from '../end-of-all.js';
@@ -186,21 +186,17 @@ test('PLACE-1: mail that waits keeps its place', async () => {
 });
 
 test('PLACE-1: so does a tell that waits, when the mailbox has just become empty', async () => {
-  const { nodes, a, b, tabs, pass, settled } = await pair({ mailboxCapacity: 8 }, false);
+  const { a, b, tabs, idle, settled } = await pair({ mailboxCapacity: 8 }, false);
   const tab = tabs.of('one');
-  const sent = Array.from({ length: tab.room + 1 }, (_, n) => n);
-  const told = sent.map((n) => tab.tellWait.add({ n }, { timeoutMs: 2 * IDLE_MS }));
-  await pass(IDLE_MS);
-  // Its thread does not look for room meanwhile.
-  const { retry } = a.main.waits;
-  a.main.waits.retry = () => undefined;
+  while (tab.room > 0) tab.ask.all().catch(() => undefined);
+  const told = tab.tellWait.add({ n: 1 }, { timeoutMs: 2 * IDLE_MS });
+  // The asks time out, and the thread does not look for room meanwhile.
+  const retry = vi.spyOn(a.main.waits, 'retry').mockReturnValue();
+  await idle();
+  retry.mockRestore();
   b.sharded('tabs', Tab);
-  await pass();
-  tabs.of('another');
-  await nodes.settle().then(() => pass());
-  a.main.waits.retry = retry;
-  await settled(Promise.all(told));
-  expect(await settled(tab.ask.all())).toEqual(sent);
+  await settled(told);
+  expect(await settled(tab.ask.all())).toEqual([1]);
 });
 
 test.for(['localId', 'incarnation'] as const)('PLACE-2: who reads %s keeps it', async (name) => {

@@ -1,12 +1,15 @@
 /** Letters that come back from another node when there is no room. */
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import type { ActorRef } from '../contract/ref.js';
 import { far, fillHeap, near, standIn, Total } from '../fixtures/near-node.js';
 import { systemStats } from '../inspect.js';
 import { ref } from '../kinds.js';
 import { FrameKind } from './frame.js';
 
 const letters: unknown[] = [];
+/** Whom the last was for. */
+let receiver: ActorRef | undefined;
 
 const Writer = actor(import.meta.url, 'Writer', {
   state: {},
@@ -15,7 +18,10 @@ const Writer = actor(import.meta.url, 'Writer', {
     write: (_self, { to }) => to.tell.note('x'.repeat(5_000)),
     introduce: (_self, { to }) => to.tell.friend({ who: to }),
   },
-  returned: (_self, { message, payload }) => void letters.push([message, payload]),
+  returned: (_self, { message, payload, to }) => {
+    letters.push([message, payload]);
+    receiver = to;
+  },
 });
 
 async function afterWriting(): Promise<ReturnType<typeof near>> {
@@ -65,4 +71,13 @@ test.for([
   await system.settle();
   expect(letters).toEqual([['friend', undefined]]);
   expect(systemStats(system.main).deadLetters.waiting).toBe(given.counted);
+});
+
+test('a letter of an actor that has no stand-in here is of one that has ended', async () => {
+  const { link, system } = await afterWriting();
+  const told = link.last(FrameKind.tell);
+  const { low: fromLow, high: fromHigh } = far(9);
+  link.receive(FrameKind.letter, { low: told.fromLow, high: told.fromHigh, fromLow, fromHigh });
+  await system.settle();
+  expect(() => receiver?.tell).toThrow(expect.objectContaining({ code: 'ACTORS_EXITED' }));
 });

@@ -84,6 +84,7 @@ const CASES: readonly Case[] = [
   ['remote', 'pingpong', ['round_trip'], /^count 200$/],
   ['remote', 'bulk', ['bandwidth'], /^sum 2430$/],
   ['remote', 'scatter', ['throughput'], /^sum 1999000$/],
+  ['remote', 'keys', ['throughput'], /^sum 1999000$/],
   ['train', 'mlp', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
   ['train', 'chargpt', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],
   ['train', 'gpt2-124m', ['throughput'], /^weights [\da-f]{16}$/],

@@ -8,6 +8,11 @@ export interface Arrived {
   readonly sum: number;
 }
 
+/** What has arrived at all of some actors. */
+export function totalOf(parts: readonly Arrived[]): Arrived {
+  return parts.reduce((a, b) => ({ count: a.count + b.count, sum: a.sum + b.sum }));
+}
+
 /** Adds up, and starts again from 0 when it was asked. */
 export const Counter = actor(import.meta.url, 'Counter', {
   state: { count: u32, sum: f64 },

@@ -29,12 +29,16 @@ const BANDWIDTH: Metric = {
 
 type Start = Contestant['start'];
 
-interface RemoteCase {
-  readonly name: string;
-  /** What `full` and `small` count. */
-  readonly work: string;
+/** Of work in one sample, by size. */
+interface Amounts {
   readonly full: number;
   readonly small: number;
+}
+
+interface RemoteCase extends Amounts {
+  readonly name: string;
+  /** What the amounts count. */
+  readonly work: string;
   readonly metric: Metric;
   /** Functions of peers/erlang/remote.erl that do it. */
   readonly erlang: readonly string[];
@@ -114,22 +118,28 @@ const CASES: readonly RemoteCase[] = [
   },
 ];
 
-/** Rounds of a tell and an ask to each of many actors on two other nodes. */
-const scatter: BenchCase = {
-  suite: 'remote',
-  name: 'scatter',
-  samples: 5,
-  peers: [],
-  plan(size) {
-    const [intended, warmUpMs] = size === 'small' ? [2_000, 0] : [20_000, WARM_UP_MS];
-    const start = onNode('ganglion', CHILD, 'scatter', intended, warmUpMs);
-    const contestants = [{ subject: 'ganglion', metrics: [throughput('asks/s')], start }];
-    return { intended, work: 'asks', contestants };
-  },
-};
+/** A case that no peer has. */
+function ownCase(name: string, work: string, unit: string, amounts: Amounts): BenchCase {
+  return {
+    suite: 'remote',
+    name,
+    samples: 5,
+    peers: [],
+    plan(size) {
+      const intended = amounts[size];
+      const start = onNode('ganglion', CHILD, name, intended, size === 'small' ? 0 : WARM_UP_MS);
+      const contestants = [{ subject: 'ganglion', metrics: [throughput(unit)], start }];
+      return { intended, work, contestants };
+    },
+  };
+}
 
 export const remote: Suite = {
   name: 'remote',
-  cases: [...CASES.map(remoteCase), scatter],
+  cases: [
+    ...CASES.map(remoteCase),
+    ownCase('scatter', 'asks', 'asks/s', { full: 20_000, small: 2_000 }),
+    ownCase('keys', 'messages', 'msg/s', { full: 200_000, small: 2_000 }),
+  ],
   notSupported: {},
 };

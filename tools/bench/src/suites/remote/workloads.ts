@@ -4,8 +4,9 @@ import type { NodeOptions } from '@ganglion/app';
 import type { Judgement } from '../../child/serve-samples.js';
 import { sumOfSamples } from './blocks.js';
 import { Carrier, Depot } from './bulk-actors.js';
-import { Counter, Producer } from './count-actors.js';
+import { Counter, Producer, totalOf } from './count-actors.js';
 import type { Arrived } from './count-actors.js';
+import { Dealer, HOST } from './keys-actors.js';
 import { Ping, Pong } from './pingpong-actors.js';
 
 /** One case; `start` spawns its actors and gives what runs a sample. */
@@ -48,16 +49,22 @@ export const workloads: Readonly<Record<string, Workload>> = {
       const counters = Array.from({ length: COUNTERS }, (_, at) =>
         near.spawn(Counter, {}, { node: at % 2 === 0 ? FAR : FARTHER }));
       return async () => {
-        const all = { count: 0, sum: 0 };
+        const rounds: Arrived[] = [];
         for (let first = 0; first < messages; first += COUNTERS) {
           counters.forEach((counter, at) => counter.tell.add({ number: first + at }));
-          for (const { count, sum } of await Promise.all(counters.map(({ ask }) => ask.take()))) {
-            all.count += count;
-            all.sum += sum;
-          }
+          rounds.push(totalOf(await Promise.all(counters.map(({ ask }) => ask.take()))));
         }
-        return judged(all, (messages * (messages - 1)) / 2);
+        return judged(totalOf(rounds), (messages * (messages - 1)) / 2);
       };
+    },
+  },
+  keys: {
+    others: [HOST],
+    system: { workers: 1 },
+    start: (near, messages) => {
+      const dealer = near.spawn(Dealer);
+      const expected = (messages * (messages - 1)) / 2;
+      return async () => judged(await dealer.ask.deal({ messages }, SAMPLE), expected);
     },
   },
   pingpong: {

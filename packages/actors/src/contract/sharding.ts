@@ -21,8 +21,8 @@ export interface Sharded<B extends KeyedBehaviour> {
    * The actor of a key. The reference outlives its ends and moves, and goes on at the next start;
    * so do monitors. What a thread sends to one key keeps its order, by whichever such reference.
    *
-   * A key takes a place among the actors of this node for each thread. When its actor has ended
-   * and it was unused for 20 s, new keys of the type make the thread give that back; the next use
+   * A key takes a place among the actors of this node for each thread. When it has had no actor
+   * for 20 s and no mail waits, new keys of the type make the thread give that back; the next use
    * takes another, and can fail as this call can. The place is kept for good once the reference is
    * handed on (sent, monitored, signalled …), or its `localId` or `incarnation` is read.
    * @param key 1 to 256 bytes of UTF-8

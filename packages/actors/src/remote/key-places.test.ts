@@ -103,11 +103,11 @@ test('PLACE-1: ten times as many keys as a node has places pass through it', asy
   expect(used()).toBeLessThanOrEqual(50);
 });
 
-test('a place stays until it was unused for IDLE_MS', async () => {
-  const { a, tabs, pass, used } = await pair();
-  const tab = tabs.of('one');
+test('a place that has had no mail stays for IDLE_MS', async () => {
+  const { nodes, a, tabs, pass, used } = await pair();
   await pass(IDLE_MS);
-  expect(tab.room).toBeGreaterThan(0);
+  const tab = tabs.of('one');
+  await nodes.settle();
   await a.time.run(IDLE_MS - 1);
   tabs.of('too early');
   await a.time.run(1);

@@ -17,7 +17,7 @@ import type { ActorRefObject } from '../ref-object.js';
 import type { ActorThread } from '../thread.js';
 import { isHandedOut, unboundMs } from './stand-in-marks.js';
 
-/** Unused and without an actor for so long, a place may go. */
+/** So old, and without an actor for so long, a place may go. */
 export const IDLE_MS = 20_000;
 /** For each new key. At a steady rate there are a seventh more places than IDLE_MS brings keys. */
 export const LOOKS = 4;
@@ -26,9 +26,9 @@ export const LOOKS = 4;
 export interface KeyPlace {
   readonly key: string;
   readonly standIn: ActorRefObject;
+  readonly madeMs: number;
   /** `ended`: by itself, as when the key's node has another version of the behaviour. */
   state: 'loose' | 'kept' | 'givenBack' | 'ended';
-  usedMs: number;
   /** What `Sharded.of` has made of it. */
   ref: ActorRef | undefined;
 }
@@ -59,18 +59,12 @@ export class KeyPlaces {
     return this.find(key) ?? this.#make(key);
   }
 
-  /** The stand-in of a place, for a message now. */
-  use(place: KeyPlace): ActorRefObject {
-    place.usedMs = this.#nowMs();
-    return place.standIn;
-  }
-
   #make(key: string): KeyPlace {
-    const usedMs = this.#nowMs();
+    const madeMs = this.#thread.coarseMs || this.#thread.clock.monotonicMs();
     // First, so that a node without room has some again soon.
-    for (let look = Math.min(LOOKS, this.#loose.length); look > 0; look--) this.#look(usedMs);
+    for (let look = Math.min(LOOKS, this.#loose.length); look > 0; look--) this.#look(madeMs);
     const standIn = this.#request(key);
-    const place: KeyPlace = { key, standIn, state: 'loose', usedMs, ref: undefined };
+    const place: KeyPlace = { key, standIn, madeMs, state: 'loose', ref: undefined };
     this.#byKey.set(key, place);
     this.#loose.push(place);
     return place;
@@ -80,7 +74,7 @@ export class KeyPlaces {
     const loose = this.#loose;
     if (this.#next === 0) this.#next = loose.length;
     const place = loose[--this.#next];
-    if (place.state === 'loose' && nowMs - place.usedMs >= IDLE_MS) this.#giveBack(place, nowMs);
+    if (place.state === 'loose' && nowMs - place.madeMs >= IDLE_MS) this.#giveBack(place, nowMs);
     if (place.state === 'loose') return;
     loose[this.#next] = loose[loose.length - 1];
     loose.pop();
@@ -108,9 +102,5 @@ export class KeyPlaces {
   #drop(place: KeyPlace, state: KeyPlace['state']): void {
     place.state = state;
     if (this.#byKey.get(place.key) === place) this.#byKey.delete(place.key);
-  }
-
-  #nowMs(): number {
-    return this.#thread.coarseMs || this.#thread.clock.monotonicMs();
   }
 }

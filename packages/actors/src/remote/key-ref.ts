@@ -7,24 +7,18 @@ import type { AnyBehaviour } from '../contract/behaviour.js';
 import type { Ask, Tell, TellWait } from '../contract/messages.js';
 import type { ActorId, ActorRef } from '../contract/ref.js';
 import { isOver } from '../end-of-all.js';
+import { keySenderMakers } from '../generated/key-senders.js';
+import type { Keyed, KeySenderMakers } from '../generated/key-senders.js';
 import { ActorRefObject } from '../ref-object.js';
 import type { RefHome } from '../ref-object.js';
 import type { ActorThread } from '../thread.js';
 import type { KeyPlace, KeyPlaces } from './key-places.js';
 
-type Way = 'tell' | 'tellWait' | 'ask';
-/** What a reference has for a way: a method for each message. */
-type Sender = Readonly<Record<string, (first: unknown, second: unknown) => unknown>>;
-type SenderMaker = (ref: KeyRef) => object;
-
 /** What the keys of a type have in common. */
-interface KeyType extends Readonly<Record<Way, SenderMaker>> {
+interface KeyType extends KeySenderMakers {
   readonly thread: ActorThread;
   readonly places: KeyPlaces;
 }
-
-/** No message has this name. */
-const REF = Symbol('ref');
 
 /** Makes the references to keys of one type. */
 export function keyRefMaker(
@@ -32,34 +26,11 @@ export function keyRefMaker(
   places: KeyPlaces,
   { messages }: AnyBehaviour,
 ): (place: KeyPlace) => ActorRef {
-  const of = (way: Way): SenderMaker => senderMaker(way, Object.keys(messages));
-  const type = { thread, places, tell: of('tell'), tellWait: of('tellWait'), ask: of('ask') };
+  const type = { thread, places, ...keySenderMakers(thread, Object.keys(messages)) };
   return (place) => new KeyRef(type, place);
 }
 
-/** A class, so that a key costs one object, and not a closure for each message. */
-function senderMaker(way: Way, messages: readonly string[]): SenderMaker {
-  class KeySender {
-    readonly [REF]: KeyRef;
-
-    constructor(ref: KeyRef) {
-      this[REF] = ref;
-    }
-  }
-  for (const message of messages) {
-    Reflect.set(KeySender.prototype, message, function (this: KeySender, a: unknown, b: unknown) {
-      try {
-        return (this[REF].use()[way] as Sender)[message](a, b);
-      } catch (error) {
-        if (way === 'tell') throw error;
-        return Promise.reject(error);
-      }
-    });
-  }
-  return (ref) => new KeySender(ref);
-}
-
-class KeyRef implements ActorRef {
+class KeyRef implements ActorRef, Keyed {
   private readonly type: KeyType;
   private place: KeyPlace;
   private teller: object | undefined = undefined;
@@ -138,9 +109,8 @@ class KeyRef implements ActorRef {
 
   /** The stand-in for a message now. @throws ActorsError as `Sharded.of` does */
   use(): ActorRefObject {
-    const { places } = this.type;
-    if (this.place.state === 'givenBack') this.place = places.of(this.place.key);
-    return places.use(this.place);
+    if (this.place.state === 'givenBack') this.place = this.type.places.of(this.place.key);
+    return this.place.standIn;
   }
 
   private keep(): ActorRefObject {

@@ -14,20 +14,25 @@ const [B, C] = ['b', 'c'].map((id): Partial<Peer> => ({ id, send: () => undefine
 const about = (epoch: number): Frame => ({
   ...epochFields(epoch), detail: shardOf('key'), payload: new TextEncoder().encode('rooms'),
 }) as Frame;
+const WANTED = { sharded: 'rooms', name: 'key' } as ActorRequest;
 
 /** The reference has mail, and has asked b, who holds the shard in epoch 2. */
 function scene() {
   const { clock, timers, run } = virtualTime();
   const asked: string[] = [];
   const routes = new ShardRoutes({
-    thread: { timers, blockOf: () => 0, mail: { hasMail: () => true } },
+    thread: {
+      timers, blockOf: () => 0, mail: { hasMail: () => true },
+      words: new Int32Array(16), memory: { heapWordOf: () => 0 },
+    },
+    end: () => asked.push('ended'),
     requests: {
       ask: ({ peer }: StandIn) => asked.push(`${peer.id} ${clock.monotonicMs()}`),
       forget: () => asked.push('given up'),
     },
   } as unknown as ShardRoutesParts); // all that a reference without an actor needs
   const standIn = {} as StandIn;
-  routes.want(standIn, { sharded: 'rooms', name: 'key' } as ActorRequest);
+  routes.want(standIn, WANTED);
   routes.held(B, about(2));
   const refuse = (reason: 'startFailed' | 'noActor', ms: number): Promise<unknown> => {
     routes.lost(standIn, missing(reason, 'no'));
@@ -41,6 +46,16 @@ test('a holder that is full is asked ever more seldom, another soon again', asyn
   for (const ms of [100, 200, 400, 800, 1_000]) await refuse('startFailed', ms);
   await refuse('noActor', 1_000);
   expect(asked).toEqual([0, 100, 300, 700, 1_500, 2_500, 2_600].map((ms) => `b ${ms}`));
+});
+
+test('nothing is kept of a key that was given back, not even that pause', async () => {
+  const { routes, standIn, asked, refuse } = scene();
+  await refuse('startFailed', 100);
+  routes.givenBack(standIn);
+  routes.want(standIn, WANTED);
+  routes.look(standIn);
+  await refuse('startFailed', 1_000);
+  expect(asked).toEqual(['b 0', 'b 100', 'ended', 'b 100', 'b 200']);
 });
 
 test('SHARD-4: one question is open at a time, and goes to the latest holder', () => {

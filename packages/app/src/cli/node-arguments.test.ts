@@ -1,6 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 
 import { expect, it, onTestFinished } from 'vitest';
 
@@ -36,4 +37,14 @@ it('nor is a socket whose path does not begin at the root', () => {
 it('an address without a scheme is told that of the node, unless help is asked for', () => {
   expect(() => parse('--public=localhost:1')).toThrow('localhost:1 is not tcp://host:port');
   expect(parseNodeArguments(['node', '--listen=x', '--help']).help).toBe(true);
+});
+
+it('the root of a script behind a symbolic link is where its modules say that they are', () => {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'ganglion-node-')));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  mkdirSync(join(folder, 'release'));
+  writeFileSync(join(folder, 'release', 'main.mjs'), '');
+  symlinkSync('release', join(folder, 'current'));
+  expect(parse(join(folder, 'current', 'main.mjs')).root)
+    .toBe(pathToFileURL(`${folder}/release/`).href);
 });

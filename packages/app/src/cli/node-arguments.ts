@@ -152,6 +152,12 @@ function scriptOf(given: readonly string[]): string | undefined {
   return script;
 }
 
+/** The script's folder as `import.meta.url` has it, which follows symbolic links. */
+function rootOf(script: string | undefined): string {
+  if (script === undefined) return pathToFileURL(`${process.cwd()}/`).href;
+  return new URL('.', import.meta.resolve(pathToFileURL(script).href)).href;
+}
+
 /** @throws AppError APP_USAGE naming the option, its value and the limit */
 export function parseNodeArguments(args: readonly string[]): NodeArguments {
   const line = new Flags(OPTIONS, args);
@@ -196,7 +202,7 @@ export function parseNodeArguments(args: readonly string[]): NodeArguments {
       bootstrap: expect === undefined ? has('found') : { expect },
       ...(secretFile !== undefined && { secretFile: resolve(secretFile) }),
       folder: text('folder') ?? (config === undefined ? own : beside(config, 'folder', own)),
-      root: pathToFileURL(`${module === undefined ? process.cwd() : dirname(module)}/`).href,
+      root: rootOf(module),
       ...(workers !== undefined && { system: { workers } }),
     },
   };

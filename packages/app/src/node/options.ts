@@ -50,7 +50,8 @@ export interface NodeOptions {
   readonly folder: string;
   /**
    * URL of a folder, with its last slash: nodes know behaviours by the paths of their modules below
-   * it, so it holds the same program on all of them.
+   * it, so it holds the same program on all of them. Make it of an `import.meta.url`: the paths of
+   * modules have no symbolic links.
    */
   readonly root: string;
   /** @default the one that `listen` asks for, with `secretFile` */

@@ -7,9 +7,9 @@ export function slotsExhausted(actor: string): ActorsError {
   return new ActorsError('ACTORS_SLOTS_EXHAUSTED', text);
 }
 
-/** So many messages wait. */
-export function mailboxFull(actor: string, waiting: number): ActorsError {
-  const text = `the mailbox of ${actor} is full: ${waiting} messages wait`;
+/** Another thread than the actor's may be refused before `capacity` messages wait (MAIL-2). */
+export function mailboxFull(actor: string, capacity: number): ActorsError {
+  const text = `the mailbox of ${actor} is full: up to ${capacity} messages wait`;
   return new ActorsError('ACTORS_MAILBOX_FULL', text);
 }
 

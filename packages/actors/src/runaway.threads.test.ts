@@ -46,7 +46,7 @@ test('the report of the start has the sizes that were asked for, and their sum',
 test('ACTORS-O4: who floods itself crashes at the bound, and keeps that mail', async () => {
   const runaway = await supervised();
   runaway.tell.flood();
-  await expect.poll(crashes).toEqual([expect.stringMatching(/is full: 256 messages wait$/)]);
+  await expect.poll(crashes).toEqual([expect.stringMatching(/is full: up to 256 messages wait$/)]);
   await expect.poll(() => runaway.ask.drops()).toBe(MAILBOX_CAPACITY);
 });
 

@@ -408,7 +408,7 @@ describe('a timer to another actor', () => {
     await system.time.run(35);
     expect(system.events).toEqual([]);
     await system.time.run(75);
-    const text = 'the mailbox of Target#1 is full: 256 messages wait';
+    const text = 'the mailbox of Target#1 is full: up to 256 messages wait';
     expect(system.events).toEqual([
       { kind: 'timersRefused', worker: 0, count: 11, text },
     ]);

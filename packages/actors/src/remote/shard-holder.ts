@@ -90,8 +90,10 @@ export class ShardHolder {
   open(name: string, key: string, behaviour: number): IdWords | undefined {
     const shard = this.#types.get(name)?.[shardOf(key)];
     if (shard !== undefined && shard.type.behaviour !== behaviour) {
-      const own = this.#parts.thread.behaviourName(shard.type.behaviour);
-      throw new ActorsError('ACTORS_BEHAVIOUR_UNKNOWN', `actors of ${name} behave as ${own}`);
+      const { thread } = this.#parts;
+      const own = thread.behaviourName(shard.type.behaviour);
+      const what = own === thread.behaviourName(behaviour) ? `another version of ${own}` : own;
+      throw new ActorsError('ACTORS_BEHAVIOUR_UNKNOWN', `actors of ${name} behave as ${what}`);
     }
     return shard?.tenures.at(-1)?.open(key);
   }

@@ -7,7 +7,7 @@ import { freeAddress } from './fixtures/free-address.js';
 type Fixtures = typeof import('./fixtures/clustered.js');
 
 // Worker threads load compiled modules, so the fixtures come from dist.
-const { local, Sum } = (await import(
+const { local, Reader, Sum, Writer } = (await import(
   new URL('../dist/fixtures/clustered.js', import.meta.url).href
 )) as Fixtures;
 
@@ -94,4 +94,21 @@ test('a stop lets a leave that is under way hand over the only vote', async () =
   founder.actorInCluster('nobody', Sum).tell.add({ by: 1 });
   await Promise.allSettled([founder.leave(), founder.stop()]);
   await expect(other.registerInCluster('sum', other.spawn(Sum, 1))).resolves.toBeUndefined();
+});
+
+test('DRAIN-3: a node that stops returns all that waits for its actors', async () => {
+  const [count, patience] = [2_000, { timeoutMs: 20_000 }];
+  const address = await freeAddress();
+  const near = await join('e', undefined, address);
+  const far = await join('f', address, await freeAddress());
+  const [sum, writer] = [near.spawn(Sum, 0), near.spawn(Writer)];
+  // Several, since a worker's last turn may empty one mailbox.
+  const readers = Array.from({ length: 6 }, () => near.spawn(Reader, { sum }, { node: 'f' }));
+  for (const reader of readers) await writer.ask.write({ reader, count }, patience);
+  // It goes behind the letters, and is answered when they have arrived.
+  await near.spawn(Sum, 0, { node: 'f' }).ask.get(patience);
+  await far.stop();
+  const settled = async (): Promise<number> => await sum.ask.get() + await writer.ask.returned();
+  await expect.poll(settled, { timeout: 10_000 }).toBe(readers.length * count);
+  expect(await writer.ask.returned()).toBeGreaterThan(0);
 });

@@ -9,7 +9,7 @@ export interface ReturnedLetter {
   /**
    * What was sent: the value, or an object with the fields. Undefined for a value that went by
    * reference, if the receiver's behaviour is not known here, and if it came back from another
-   * node while the heap was full.
+   * node while the heap was full or long after the receiver's end.
    */
   readonly payload: unknown;
   /** The receiver, which may have ended. */

@@ -5,6 +5,7 @@ import { ClusterNames } from './cluster-names.js';
 import type { ClusterNamesParts } from './cluster-names.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
+import { isLetGo } from './let-go.js';
 import { Pace } from './pace.js';
 import type { Peer, StandIn } from './peer.js';
 import { clusterKey } from './request.js';
@@ -19,21 +20,23 @@ import { Whereabouts } from './whereabouts.js';
 import type { WhereaboutsParts } from './whereabouts.js';
 
 /** What it needs of the exchange and the control thread. */
-export type ClusterWideParts =
-  WhereaboutsParts & SingletonTreeParts & Omit<SingletonParts & ClusterNamesParts, 'whereabouts'>;
+export type ClusterWideParts = WhereaboutsParts &
+  Omit<SingletonTreeParts & SingletonParts & ClusterNamesParts, 'whereabouts' | 'onLeft'>;
 
 /** See the file's header. */
 export class ClusterWide {
-  readonly #parts: ClusterWideParts;
+  readonly #parts: ClusterWideParts & Pick<SingletonParts, 'onLeft'>;
   readonly #whereabouts: Whereabouts;
   readonly #names: ClusterNames;
   /** Of the singletons and trees that this node is ready to run, by key. */
   readonly #tenancies = new Map<string, Tenancy>();
   readonly #pace: Pace;
   #isLeaving = false;
+  /** What has ended for the last call of `leave`. */
+  #left: (readonly IdWords[])[] = [];
 
   constructor(parts: ClusterWideParts) {
-    this.#parts = parts;
+    this.#parts = { ...parts, onLeft: (actors) => void this.#left.push(actors) };
     this.#pace = new Pace(parts.thread);
     this.#whereabouts = new Whereabouts(parts);
     this.#names = new ClusterNames(
@@ -103,10 +106,16 @@ export class ClusterWide {
     return this.#whereabouts.lost(standIn, exit);
   }
 
+  /** True until the workers have returned the mail of all that have ended for a leave (DRAIN-3). */
+  get hasLastMail(): boolean {
+    return this.#left.some((actors) => !actors.every((one) => isLetGo(this.#parts.thread, one)));
+  }
+
   /** See TENANCY-2. @throws what `decide` throws; the node goes on then */
   async leave(decide: () => Promise<void>): Promise<void> {
     const all = (): Tenancy[] => [...this.#tenancies.values(), ...this.#names.tenancies];
     this.#isLeaving = true;
+    this.#left = [];
     await Promise.all(all().map((tenancy) => tenancy.leave()));
     try {
       await decide();

@@ -1,18 +1,146 @@
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, test } from 'vitest';
-import type { ClusterSeat } from '../contract/cluster.js';
-import { drain } from './drain.js';
+import { actor } from '../behaviour.js';
+import type { ClusterSeat, Neighbour } from '../contract/cluster.js';
+import type { ActorRef } from '../contract/ref.js';
+import { pass, settled } from '../fixtures/stepping.js';
+import { ref, reply, u32 } from '../kinds.js';
+import { ActorBlock } from '../layouts.js';
+import { child, supervisor } from '../supervisor-spec.js';
+import type { SteppedEnd } from '../testing/end.js';
+import { steppedCluster } from '../testing/stepped-cluster.js';
+import { drain, drainReturns } from './drain.js';
+import { FrameKind } from './frame.js';
+import type { Peer } from './peer.js';
 import { Peers } from './peers.js';
 
+/** A node a, whose frames for b arrive so long after they were sent. */
+function scene(state: Neighbour['state'], delayMs = Infinity) {
+  const { clock, timers, run } = virtualTime();
+  let buffered = 0;
+  const send: ClusterSeat['send'] = (_to, { length }) => {
+    buffered += length;
+    if (delayMs < Infinity) timers.after(delayMs, () => void (buffered -= length));
+  };
+  const seat = { id: 'a', number: 1, send, bufferedBytes: (_to: string) => buffered };
+  const peers = new Peers(seat as ClusterSeat, timers, () => undefined);
+  return {
+    peers,
+    b: peers.meet({ id: 'b', number: 2, state }) as Peer,
+    time: { clock, timers, askTimeoutMs: 5_000 },
+    isAfter: (ms: number) => () => clock.monotonicMs() >= ms,
+    endOf: async (wait: Promise<void>): Promise<number> => {
+      const ended = wait.then(() => clock.monotonicMs());
+      await run(6_000);
+      return ended;
+    },
+  };
+}
+
+const no = (): boolean => false;
+
 test('DRAIN-2: a stop ends the wait for a suspect node', async () => {
-  const time = virtualTime();
-  const { clock, timers } = time;
-  const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, () => undefined);
-  peers.meet({ id: 'b', number: 2, state: 'suspect' });
-  const stopMs = clock.monotonicMs() + 1_000;
-  const isStopping = (): boolean => clock.monotonicMs() >= stopMs;
-  const ended = drain({ clock, timers, askTimeoutMs: 5_000 }, peers, () => true, isStopping)
-    .then(() => clock.monotonicMs());
-  await time.run(6_000);
-  expect(await ended).toBe(stopMs);
+  const { time, peers, isAfter, endOf } = scene('suspect');
+  expect(await endOf(drain(time, peers, () => true, isAfter(1_000)))).toBe(1_000);
+});
+
+test.for([
+  ['bounce', 180], ['letter', 180], ['tell', 100],
+] as const)('DRAIN-3: with a %s meanwhile a node leaves after %i ms', async ([kind, ms]) => {
+  const { time, peers, b, endOf } = scene('alive', 100);
+  b.send(FrameKind.tell, {});
+  time.timers.after(80, () => b.send(FrameKind[kind], {}));
+  expect(await endOf(drain(time, peers, no, no))).toBe(ms);
+});
+
+test.for([
+  { kind: 'bounce', bytes: 0, state: 'alive', ms: 100 },
+  { kind: 'letter', bytes: 5_000, state: 'alive', ms: 100 },
+  { kind: 'tell', bytes: 0, state: 'alive', ms: 0 },
+  { kind: 'bounce', bytes: 0, state: 'suspect', ms: 0 },
+] as const)('DRAIN-3: a stop waits $ms ms for a $kind to a node that is $state', async (given) => {
+  const { time, peers, b, endOf } = scene(given.state, 100);
+  b.send(FrameKind[given.kind], { payload: new Uint8Array(given.bytes) });
+  expect(await endOf(drainReturns(time, peers, no, no))).toBe(given.ms);
+});
+
+test.for([[1_000, 1_000], [Infinity, 5_000]])(
+  'DRAIN-3: a node that is out after %d ms waits for its mail for %d ms',
+  async ([outMs, ms]) => {
+    const { time, peers, isAfter, endOf } = scene('alive');
+    expect(await endOf(drainReturns(time, peers, () => true, isAfter(outMs)))).toBe(ms);
+  },
+);
+
+export const Desk = actor(import.meta.url, 'Desk', {
+  state: {},
+  messages: { file: {} },
+  receive: { file: () => undefined },
+});
+
+/** Tells so often, and counts what comes back. */
+export const Client = actor(import.meta.url, 'Client', {
+  state: { back: u32 },
+  messages: { send: { desk: ref<typeof Desk>(), count: u32 }, back: reply(u32) },
+  receive: {
+    send: (_self, { desk, count }) => {
+      for (let n = 0; n < count; n++) desk.tell.file();
+    },
+    back: (self, message) => message.reply(self.state.back),
+  },
+  returned: (self) => void (self.state.back += 1),
+});
+
+/** The node b leaves with 300 messages for its desk; its worker has one pass, and is then busy. */
+async function leaving(deskOf: (node: 'a' | 'b', nodes: Nodes) => ActorRef<typeof Desk>) {
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Desk, Client], workers: 1 });
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const own = deskOf('b', nodes);
+  await nodes.settle();
+  const desk = deskOf('a', nodes);
+  const client = a.spawn(0, Client);
+  await nodes.settle();
+  const others = nodes.ends.filter((end) => end !== (b.workers[0] as SteppedEnd));
+  const passBusy = async (ms: number): Promise<void> => {
+    for (let passed = 0; passed < ms; passed++) {
+      for (let end; (end = others.find(({ hasWork }) => hasWork)) !== undefined;) end.step();
+      await a.time.run(1);
+    }
+  };
+  for (let round = 0; round < 3; round++) {
+    client.tell.send({ desk, count: 100 });
+    await passBusy(1);
+  }
+  let hasLeft = false;
+  void b.leave().then(() => (hasLeft = true));
+  await passBusy(5);
+  b.step(0);
+  const outcome = async (): Promise<readonly [boolean, number]> => {
+    await pass(nodes, 20);
+    return [hasLeft, await settled(nodes, client.ask.back())];
+  };
+  return { b, own, passBusy, hasLeft: () => hasLeft, outcome };
+}
+
+type Nodes = ReturnType<typeof steppedCluster>;
+
+test('DRAIN-3: a node leaves when a busy worker has returned the mail of its tree', async () => {
+  const office = supervisor({ children: [child('desk', Desk)] });
+  const { passBusy, hasLeft, outcome } =
+    await leaving((node, nodes) => nodes.system(node).singleton('Office', office).ref('desk'));
+  await passBusy(100);
+  expect(hasLeft()).toBe(false);
+  expect(await outcome()).toEqual([true, 300]);
+});
+
+test('DRAIN-3: and of a singleton, whose end is told before that', async () => {
+  const { b, own, passBusy, hasLeft, outcome } =
+    await leaving((node, nodes) => nodes.system(node).singleton('desk', Desk));
+  // As while its worker is still returning mail.
+  const owner = b.main.blockOf(own.id.index) + ActorBlock.word.owner;
+  b.main.words[owner] = b.workers[0]?.thread.index ?? 0;
+  await passBusy(100);
+  expect(hasLeft()).toBe(false);
+  b.main.words[owner] = 0;
+  expect(await outcome()).toEqual([true, 300]);
 });

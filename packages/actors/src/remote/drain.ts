@@ -1,20 +1,25 @@
 /**
- * What a node does before it leaves: the others take nothing more from one that is gone.
+ * What a node does before it leaves or stops: the others take nothing more from one that is gone.
  *
  * DRAIN-1: mail that was sent before has arrived, also at nodes that were suspect for a while, or
  *   the time of an ask has passed. What is sent meanwhile does not put that off, unless it leaves
  *   no pause at all.
  * DRAIN-2: a node that stops waits for no suspect one: it needs the time to hand over its vote.
+ * DRAIN-3: its link has acknowledged what waited at its actors, so nobody else can return that. It
+ *   goes when the senders have it back, also what came meanwhile; within the same limits.
  */
 import type { ActorThread } from '../thread.js';
 import type { Peer } from './peer.js';
 import type { Peers } from './peers.js';
+import { until } from './until.js';
 
 const LOOK_MS = 2;
 
-/** @param hasMail true while some waits in the mailboxes of stand-ins */
+type Time = Pick<ActorThread, 'clock' | 'timers' | 'askTimeoutMs'>;
+
+/** Before a leave. @param hasMail true while some for other nodes has not been given to a peer */
 export async function drain(
-  { clock, timers, askTimeoutMs }: Pick<ActorThread, 'clock' | 'timers' | 'askTimeoutMs'>,
+  { clock, timers, askTimeoutMs }: Time,
   peers: Peers,
   hasMail: () => boolean,
   isStopping: () => boolean,
@@ -28,6 +33,21 @@ export async function drain(
   await waitWhile(() => peers.all.some(isTaker) && hasMail());
   peers.flush();
   const marks = peers.all.map((peer) => ({ peer, bytes: peer.givenBytes }));
-  await waitWhile(() =>
-    marks.some(({ peer, bytes }) => isTaker(peer) && peer.arrivedBytes < bytes));
+  await waitWhile(() => marks.some(({ peer, bytes }) =>
+    isTaker(peer) && (peer.arrivedBytes < bytes || peer.isOwedMail)));
+}
+
+/**
+ * Before a stop, when the actors have ended: DRAIN-3 alone.
+ * @param isOut true once the node is no member, so that no other takes anything of it
+ */
+export function drainReturns(
+  time: Time,
+  peers: Peers,
+  hasMail: () => boolean,
+  isOut: () => boolean,
+): Promise<void> {
+  const waitsFor = (peer: Peer): boolean =>
+    peer !== peers.self && peer.state === 'alive' && (peer.isOwedMail || hasMail());
+  return until(time, time.askTimeoutMs, () => isOut() || !peers.all.some(waitsFor));
 }

@@ -23,7 +23,7 @@ import { Cargo } from './cargo.js';
 import { ClusterActors } from './cluster-actors.js';
 import { shipCorked } from './cork.js';
 import { Destinations } from './destinations.js';
-import { drain } from './drain.js';
+import { drain, drainReturns } from './drain.js';
 import type { ExchangeParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import { HandOns } from './hand-ons.js';
@@ -80,6 +80,8 @@ export class Exchange {
   readonly #looks: Looks;
   readonly #stalls: Stalls;
   readonly #waitingAsks: WaitingAsks;
+  /** The node has left, or was removed. */
+  #isOut = false;
 
   constructor(parts: ExchangeParts) {
     const { thread, seat, blocks } = parts;
@@ -87,7 +89,7 @@ export class Exchange {
     this.#thread = thread;
     this.#looks = new Looks(thread.timers, parts.wake);
     this.#stalls = new Stalls(parts);
-    const peers = (this.#peers = new Peers(seat, () => this.#looks.request()));
+    const peers = (this.#peers = new Peers(seat, thread.timers, () => this.#looks.request()));
     const standIns = (this.#standIns = new StandIns(thread));
     this.#waitingAsks = new WaitingAsks(thread, standIns);
     const look = (index: number): void => this.#look(index);
@@ -127,7 +129,10 @@ export class Exchange {
     for (const neighbour of seat.neighbours()) this.#changed(neighbour);
     seat.take({
       changed: (neighbour) => this.#changed(neighbour),
-      ended: (reason) => parts.fail(`the system is in its cluster no more: ${reason}`),
+      ended: (reason) => {
+        this.#isOut = true;
+        parts.fail(`the system is in its cluster no more: ${reason}`);
+      },
       receive: (from, frames, attachment) => this.#receive(from, { frames, attachment }),
       returned: (to, frames, cause, attachment) =>
         this.#returned(to, { frames, attachment }, cause),
@@ -233,16 +238,31 @@ export class Exchange {
 
   /** @throws what the seat throws if nobody can decide it */
   leave(): Promise<void> {
-    const hasMail = (): boolean => this.#ready.waits ||
-      this.#outgoing.hasMail || this.#standIns.awaitWithMail || this.#handOns.areOpen;
-    const isStopping = (): boolean => this.clusterActors.isStopping;
-    return this.clusterActors.leave(() =>
-      drain(this.#thread, this.#peers, hasMail, isStopping).then(() => this.#parts.seat.leave()));
+    // The first before the second: a worker may return the last mail in between.
+    const hasMail = (): boolean => this.clusterActors.once.hasLastMail ||
+      this.#hasMail() || this.#standIns.awaitWithMail || this.#handOns.areOpen;
+    return this.clusterActors.leave(async () => {
+      await drain(this.#thread, this.#peers, hasMail, () => this.clusterActors.isStopping);
+      await this.#parts.seat.leave();
+      this.#isOut = true;
+    });
   }
 
+  /** True while some waits here that is to be sent or returned to another node. */
+  #hasMail(): boolean {
+    return this.#ready.waits || this.#outgoing.hasMail || this.#incoming.hasDead;
+  }
+
+  /** Before the workers end: what they would not handle any more goes back (DRAIN-3). */
+  refuseMail(): void {
+    this.#incoming.close();
+  }
+
+  /** After the workers have ended. */
   async close(): Promise<void> {
-    this.#looks.close();
     await this.clusterActors.close();
+    await drainReturns(this.#thread, this.#peers, () => this.#hasMail(), () => this.#isOut);
+    this.#looks.close();
     await this.#parts.seat.close();
     this.#outgoing.asks.close();
     this.#waitingAsks.close();

@@ -80,6 +80,7 @@ export class IncomingMail {
   readonly #waiting = new Map<number, number>();
   readonly #questions = new Map<number, Question>();
   #ticket = 0;
+  #isClosed = false;
   /** Of the ask in hand. */
   #deadlineMs = 0;
 
@@ -95,6 +96,17 @@ export class IncomingMail {
   /** True while messages wait for room. */
   get waits(): boolean {
     return this.#queues.size > 0;
+  }
+
+  /** True while some of them are for an actor that has ended: `retry` returns those. */
+  get hasDead(): boolean {
+    return [...this.#queues.values()]
+      .some(({ own }) => this.#isClosed || !this.#thread.isAlive(own.low, own.high));
+  }
+
+  /** From now on all actors count as ended. */
+  close(): void {
+    this.#isClosed = true;
   }
 
   /** How many messages wait for room, by the `idKey` of their actor. */
@@ -218,7 +230,7 @@ export class IncomingMail {
       if (nowMs > this.#deadlineMs)
         return this.#refuse(peer, frame, 'ACTORS_ASK_TIMEOUT', 'had no room in time');
     }
-    const behaviour = this.#thread.behaviourOf(own.low, own.high);
+    const behaviour = this.#isClosed ? -1 : this.#thread.behaviourOf(own.low, own.high);
     if (behaviour < 0) return this.#refuse(peer, frame, 'ACTORS_EXITED', 'has ended');
     const message = this.#shapes.of(behaviour)?.messages[frame.detail & MESSAGE_MASK];
     const isAnswered = message?.result !== 'none' || frame.kind === FrameKind.tell;

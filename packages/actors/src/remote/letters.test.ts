@@ -1,10 +1,12 @@
-/** Letters that come back from another node when there is no room. */
+/** Letters that come back from another node late, or when there is no room. */
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { far, fillHeap, near, standIn, Total } from '../fixtures/near-node.js';
 import { systemStats } from '../inspect.js';
 import { ref } from '../kinds.js';
+import { reasonNumber } from '../phases.js';
+import { KEPT } from './ended-stand-ins.js';
 import { FrameKind } from './frame.js';
 
 const letters: unknown[] = [];
@@ -80,4 +82,26 @@ test('a letter of an actor that has no stand-in here is of one that has ended', 
   link.receive(FrameKind.letter, { low: told.fromLow, high: told.fromHigh, fromLow, fromHigh });
   await system.settle();
   expect(() => receiver?.tell).toThrow(expect.objectContaining({ code: 'ACTORS_EXITED' }));
+});
+
+test.for([
+  { when: 'right after', ms: 0, letter: ['note', 'x'.repeat(5_000)] },
+  { when: 'long after', ms: KEPT.ms, letter: ['', undefined] },
+])('LETTER-3, ENDED-1: a letter comes $when a burst of ends', async ({ ms, letter }) => {
+  const node = near({ behaviours: [Total, Writer] });
+  const { link, system } = node;
+  system.spawn(0, Writer).tell.write({ to: await standIn(node, 7) });
+  await system.settle();
+  letters.length = 0;
+  const told = link.last(FrameKind.tell);
+  for (let low = 7; low <= 7 + KEPT.least; low++) {
+    if (low > 7) await standIn(node, low);
+    link.receive(FrameKind.end, { ...far(low), detail: reasonNumber('normal') });
+  }
+  await system.time.run(ms);
+  link.receive(FrameKind.bounce, told);
+  await system.settle();
+  expect([letters, receiver?.alive]).toEqual([[letter], false]);
+  const { deadLetters, slots } = systemStats(system.main);
+  expect([deadLetters.waiting, slots.used]).toEqual([1, 0]);
 });

@@ -6,8 +6,8 @@
  *   they have a stand-in there.
  * LETTER-2: a letter is counted on the node where the message died, as every dead letter is.
  * LETTER-3 (ACTORS-W4): without room in the heap, or for the stand-ins of its references, it comes
- *   without its payload. Without a slot, or long after its receiver's end, it does not come, and is
- *   counted all the same.
+ *   without its payload; long after its receiver's end (ENDED-1) without its name as well. Without
+ *   a slot it does not come, and is counted all the same.
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
@@ -134,18 +134,15 @@ export class Letters {
 
   /** A message that this node has sent came back: it is dead here. */
   returned(peer: Peer, frame: Frame, cause: DeadLetterCause): void {
-    const standIn = lastKnown(peer, frame);
     const thread = this.#thread;
-    if (standIn === undefined) {
-      thread.letters.count(cause);
-      return;
-    }
+    const standIn = lastKnown(peer, frame);
     const { detail } = frame;
     const index = detail & MESSAGE_MASK;
-    const carried = this.#carried(standIn.behaviour, index, detail);
-    const payload = ifRoom(() => this.#cargo.enter(undefined, carried, frame));
+    const payload = standIn && ifRoom(() =>
+      this.#cargo.enter(undefined, this.#carried(standIn.behaviour, index, detail), frame));
     const sender = this.#senderIn(frame);
     if (sender.low === 0 || !thread.isAlive(sender.low, sender.high)) {
+      if (standIn === undefined) return thread.letters.count(cause);
       const header = detail & LETTER_BITS;
       const slot = this.#write({ from: NOBODY, header, index: 0, receiver: 0, payload }, cause);
       this.#address(slot, standIn);
@@ -153,10 +150,11 @@ export class Letters {
       return;
     }
     const header = (detail & HOLDS_REFS) | RETURNED_MESSAGE | causeBits(cause);
-    const receiver = standIn.behaviour + 1;
-    this.#handOut(standIn);
-    const slot = this.#write({ from: standIn, header, index, receiver, payload }, cause);
-    this.#address(slot, standIn);
+    const from = standIn ?? ENDED;
+    const receiver = standIn === undefined ? 0 : standIn.behaviour + 1;
+    this.#handOut(from);
+    const slot = this.#write({ from, header, index, receiver, payload }, cause);
+    this.#address(slot, from);
     thread.letters.end(slot, cause);
     thread.mail.notices.enter(indexOfId(sender.low));
     postLetter(thread, slot, sender);

@@ -1,14 +1,16 @@
 /** What a node keeps of another one. */
+import type { Timers } from '@ganglion/runtime/contract';
 import { idKey } from '../actor-id.js';
 import type { Neighbour, ClusterSeat } from '../contract/cluster.js';
 import type { IdWords } from '../spawn.js';
+import { EndedStandIns } from './ended-stand-ins.js';
+import { FrameKind } from './frame.js';
 import type { Frame, PlainTell } from './frame.js';
 import type { Pack, PackTarget, Parcel } from './pack.js';
 import { Unlinks } from './unlinks.js';
 
 /** Bytes that wait for a node before its mail waits in the mailboxes here. */
 const BUFFERED_BYTES_MAX = 2 ** 24;
-const ENDED_MAX = 1_024;
 
 /** A block of this system that stands for an actor of another node. */
 export interface StandIn extends IdWords {
@@ -32,6 +34,7 @@ export interface StandIn extends IdWords {
 export interface PeerParts {
   readonly seat: Pick<ClusterSeat, 'send' | 'bufferedBytes'>;
   readonly pack: Pack;
+  readonly timers: Pick<Timers, 'after'>;
   /** The seat has refused frames, which wait for `flush`. */
   readonly onFull: () => void;
 }
@@ -53,8 +56,7 @@ export class Peer implements PackTarget {
   readonly behaviours = new Map<number, number | undefined>();
   /** By `idKey` of the actor (STAND-IN-1). */
   readonly standIns = new Map<number, Set<StandIn>>();
-  /** The last ENDED_MAX stand-ins that ended, by `idKey` of their actors; all that end with it. */
-  readonly ended = new Map<number, StandIn>();
+  readonly ended: EndedStandIns;
   /** By the number of its request, who is linked to that there, and its exit (tethers.ts). */
   readonly tethers = new Map<number, Pick<Frame, 'fromLow' | 'fromHigh' | 'detail'>>();
   readonly unlinks = new Unlinks();
@@ -64,14 +66,19 @@ export class Peer implements PackTarget {
   givenBytes = 0;
   readonly #seat: PeerParts['seat'];
   readonly #pack: Pack;
+  readonly #timers: PeerParts['timers'];
   readonly #onFull: () => void;
   /** What the seat had no room for, in order. */
   #waiting: Parcel[] = [];
+  /** When so many of `givenBytes` have arrived, so has all mail that was returned to it. */
+  #returnedBytes = 0;
 
-  constructor({ seat, pack, onFull }: PeerParts, { id, number, state }: Neighbour) {
+  constructor({ seat, pack, timers, onFull }: PeerParts, { id, number, state }: Neighbour) {
     this.#seat = seat;
     this.#pack = pack;
+    this.#timers = timers;
     this.#onFull = onFull;
+    this.ended = new EndedStandIns(timers);
     this.id = id;
     this.number = number;
     this.state = state;
@@ -79,7 +86,8 @@ export class Peer implements PackTarget {
 
   /** The same node, of which nothing else is known. */
   blank(): Peer {
-    return new Peer({ seat: this.#seat, pack: this.#pack, onFull: this.#onFull }, this);
+    const parts = { seat: this.#seat, pack: this.#pack, timers: this.#timers };
+    return new Peer({ ...parts, onFull: this.#onFull }, this);
   }
 
   /** All that stand for an actor of the node. */
@@ -96,16 +104,8 @@ export class Peer implements PackTarget {
 
   /** Remembers a stand-in, for letters that come after its end. */
   remember(key: number, standIn: StandIn): void {
-    this.ended.set(key, standIn);
-    if (this.state !== 'gone') this.trimEnded();
-  }
-
-  /** Forgets all but the last that ended. */
-  trimEnded(): void {
-    for (const oldest of this.ended.keys()) {
-      if (this.ended.size <= ENDED_MAX) return;
-      this.ended.delete(oldest);
-    }
+    if (this.state === 'gone') this.ended.keep(key, standIn);
+    else this.ended.add(key, standIn);
   }
 
   /** A frame came back: what it was told of may not have arrived. */
@@ -117,6 +117,9 @@ export class Peer implements PackTarget {
   /** Sends a frame, with others, when there is room. An attachment is its payload. */
   send(kind: number, fields: Partial<Frame>, attachment?: Uint8Array): void {
     this.#pack.add(this, kind, fields, attachment);
+    if (kind !== FrameKind.letter && kind !== FrameKind.bounce) return;
+    // A pack that is open has the frame, and arrives whole or not at all.
+    this.#returnedBytes = this.givenBytes + Number(this.#pack.isOpen);
   }
 
   sendPlainTell(tell: PlainTell): void {
@@ -154,6 +157,11 @@ export class Peer implements PackTarget {
   /** True if the node has all that it was sent. */
   get isServed(): boolean {
     return !this.waits && this.#seat.bufferedBytes(this.id) === 0;
+  }
+
+  /** True while mail that was returned to the node is not known to have arrived. */
+  get isOwedMail(): boolean {
+    return this.arrivedBytes < this.#returnedBytes;
   }
 
   /** Of `givenBytes`, the first so many have arrived or come back. */

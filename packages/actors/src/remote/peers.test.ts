@@ -1,3 +1,4 @@
+import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, test, vi } from 'vitest';
 import type { ClusterSeat } from '../contract/cluster.js';
 import { FAR, near } from '../fixtures/near-node.js';
@@ -6,8 +7,10 @@ import { Peer } from './peer.js';
 import type { StandIn } from './peer.js';
 import { GONE_MAX, GONE_WHOLE_MS, Peers } from './peers.js';
 
+const { timers } = virtualTime();
+
 test('of the nodes that are gone the last are remembered, however many ids come and go', () => {
-  const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, () => undefined);
+  const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, timers, () => undefined);
   const pass = (id: string, number: number): void =>
     peers.leave(peers.meet({ id, number, state: 'alive' }) as Peer, 0);
   pass('again', 2);
@@ -20,7 +23,7 @@ test('of the nodes that are gone the last are remembered, however many ids come 
 test('frames for nodes in turn travel as one for each', () => {
   const sent: string[] = [];
   const send: ClusterSeat['send'] = (to) => void sent.push(to);
-  const peers = new Peers({ id: 'a', number: 1, send } as ClusterSeat, () => undefined);
+  const peers = new Peers({ id: 'a', number: 1, send } as ClusterSeat, timers, () => undefined);
   const others = ['b', 'c'].map((id, at) => peers.meet({ id, number: 2 + at, state: 'alive' }));
   for (let number = 0; number < 100; number++) others[number % 2]?.send(FrameKind.tell, { number });
   expect([peers.isPacking, sent]).toEqual([true, []]);
@@ -31,14 +34,14 @@ test('frames for nodes in turn travel as one for each', () => {
 test('nodes share packs when there have been many', () => {
   const sent: string[] = [];
   const send: ClusterSeat['send'] = (to) => void sent.push(to);
-  const peers = new Peers({ id: 'a', number: 1, send } as ClusterSeat, () => undefined);
+  const peers = new Peers({ id: 'a', number: 1, send } as ClusterSeat, timers, () => undefined);
   for (let n = 0; n <= 64; n++)
     peers.meet({ id: `${n}`, number: 2 + n, state: 'alive' })?.send(FrameKind.tell, {});
   expect(sent).toEqual(['0']);
 });
 
 test('of a node that is long gone the stand-ins are forgotten, and not that it is gone', () => {
-  const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, () => undefined);
+  const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, timers, () => undefined);
   const kept = [0, GONE_WHOLE_MS - 1, GONE_WHOLE_MS].map((nowMs, n) => {
     const peer = peers.meet({ id: `pod ${n}`, number: 2 + n, state: 'alive' }) as Peer;
     peer.remember(7, {} as StandIn);
@@ -62,7 +65,7 @@ test('each node is forgotten so once, by the clock of the system', async () => {
 });
 
 test('of all stand-ins that end with a node the last are kept when the next goes', () => {
-  const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, () => undefined);
+  const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, timers, () => undefined);
   const all = ['b', 'c'].map((id, n) => peers.meet({ id, number: 2 + n, state: 'alive' }) as Peer);
   for (const peer of all) {
     peer.state = 'gone';

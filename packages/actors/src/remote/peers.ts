@@ -29,13 +29,13 @@ export class Peers {
   #all: readonly Peer[] | undefined;
 
   /** @param look has the control thread look after frames that wait, for this node or for room */
-  constructor(seat: ClusterSeat, look: () => void) {
+  constructor(seat: ClusterSeat, timers: PeerParts['timers'], look: () => void) {
     const { id, number } = seat;
     const send = (_to: string, frames: Uint8Array, attachment?: Uint8Array): void => {
       this.#looped.push({ frames, attachment });
       look();
     };
-    this.#parts = { seat, onFull: look };
+    this.#parts = { seat, timers, onFull: look };
     this.self = this.#make({ id, number, state: 'alive' }, { send, bufferedBytes: () => 0 });
     this.#byId.set(id, this.self);
   }
@@ -111,7 +111,7 @@ export class Peers {
   #trimGone(nowMs: number): void {
     for (const [id, sinceMs] of this.#goneMs) {
       const peer = this.#gone.get(id);
-      peer?.trimEnded();
+      peer?.ended.trim();
       if (nowMs < sinceMs + GONE_WHOLE_MS) continue;
       this.#goneMs.delete(id);
       if (peer !== undefined) this.#gone.set(id, peer.blank());

@@ -7,9 +7,10 @@ import { placeActor } from '../spawn.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Placement } from '../worker-threads.js';
+import { isLetGo } from './let-go.js';
 
 const { scheduled } = ActorBlock.plain;
-const { owner, phase } = ActorBlock.word;
+const { phase } = ActorBlock.word;
 /** Actors before those that have ended are looked for. */
 const SWEEP_AT = 64;
 
@@ -65,15 +66,8 @@ export class ShardActors {
 
   /** Forgets those that have ended. @returns how many have not */
   sweep(): number {
-    const { thread } = this.#parts;
-    const { words } = thread;
-    for (const [key, { low, high }] of this.#byKey) {
-      if (thread.isAlive(low, high)) continue;
-      const block = thread.blockOf(low);
-      const isFree = Atomics.load(words, block + phase) === Phase.free;
-      // Its worker returns its last mail before it lets go of the block.
-      if (!isFree || Atomics.load(words, block + owner) === 0) this.#byKey.delete(key);
-    }
+    for (const [key, own] of this.#byKey)
+      if (isLetGo(this.#parts.thread, own)) this.#byKey.delete(key);
     return this.#byKey.size;
   }
 

@@ -14,6 +14,7 @@ import type { Lease } from '@ganglion/distribution/contract';
 import type { SystemEvent } from '../contract/system.js';
 import type { SupervisorNode } from '../control/supervisor-node.js';
 import type { SupervisorPlan } from '../protocol.js';
+import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Leases } from './leases.js';
 import { Restarts } from './restarts.js';
@@ -33,6 +34,8 @@ export interface SingletonTreeParts {
   readonly leases: Leases;
   readonly plant: PlantTree;
   readonly emit: (event: SystemEvent) => void;
+  /** These end because the node leaves; their workers may not have returned their mail yet. */
+  readonly onLeft: (actors: readonly IdWords[]) => void;
 }
 
 /** A tree that this node is ready to run. */
@@ -71,7 +74,7 @@ export class SingletonTree implements Tenant {
     const tree = this.#tree;
     await tree?.stop();
     this.#tree = undefined;
-    tree?.release();
+    this.#parts.onLeft(tree?.release() ?? []);
   }
 
   async #run(lease: Lease): Promise<void> {

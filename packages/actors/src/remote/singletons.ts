@@ -29,6 +29,8 @@ export interface SingletonParts {
   readonly emit: (event: SystemEvent) => void;
   readonly place: () => Placement;
   readonly whereabouts: Whereabouts;
+  /** As in `SingletonTreeParts`. */
+  readonly onLeft: (actors: readonly IdWords[]) => void;
 }
 
 /** One that this node is ready to run. */
@@ -76,6 +78,7 @@ export class Singleton implements Tenant {
     mail.notices.signal(own.low, own.high, Signal.shutdown);
     await ended;
     timer.cancel();
+    this.#parts.onLeft([own]);
   }
 
   #start(lease: Lease): void {

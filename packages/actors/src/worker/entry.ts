@@ -17,6 +17,7 @@ import { threadFor, TracedThread } from '../traced-thread.js';
 import { tracers } from '../tracer.js';
 import { workerThread } from '../worker-threads.js';
 import { HandlerCalls } from '../tree/calls.js';
+import { returnLastMail } from './last-mail.js';
 import { lookAfter } from './look-after.js';
 import { WorkerLoop } from './loop.js';
 import { Scheduler } from './scheduler.js';
@@ -101,7 +102,10 @@ const receive = (message: ToWorker): void => {
     return;
   }
   if (message.kind === 'stop') {
-    void scheduler.lives.endAll('shutdown').finally(() => loop.stop());
+    void scheduler.lives.endAll('shutdown').finally(() => {
+      if (isNode) returnLastMail(thread, scheduler);
+      loop.stop();
+    });
     return;
   }
   if (message.kind === 'answer') {

@@ -1,0 +1,76 @@
+/** The stop of a node whose worker does nothing, and to which the test plays another. */
+import { expect, test } from 'vitest';
+import type { ActorRef } from '../contract/ref.js';
+import { Link, Total } from '../fixtures/near-node.js';
+import { CONTROL_THREAD } from '../phases.js';
+import type { ActorRefObject } from '../ref-object.js';
+import { SteppedControl } from '../testing/stepped-control.js';
+import { steppedSystem } from '../testing/stepped.js';
+import { ActorThread } from '../thread.js';
+import { FrameKind } from './frame.js';
+
+function scene() {
+  const system = steppedSystem({ behaviours: [Total], workers: 1 });
+  const { main, time } = system;
+  const { memory, clock, timers, random, askTimeoutMs } = main;
+  const link = new Link();
+  const control = new SteppedControl({
+    main,
+    thread: new ActorThread({ memory, clock, timers, random, askTimeoutMs, index: CONTROL_THREAD }),
+    takeWorker: () => 0, onEvent: () => undefined, onPost: () => undefined,
+    place: { seat: link, root: import.meta.url },
+  });
+  const { low, high } = system.spawn(0, Total) as ActorRef as ActorRefObject;
+  const bounces = (): number => link.sent.filter(({ kind }) => kind === FrameKind.bounce).length;
+  const closes: number[] = [];
+  link.close = async () => void closes.push(bounces());
+  return {
+    link, control, closes,
+    tell: (to = low): void => link.receive(FrameKind.tell,
+      { low: to, high: high | (link.number << 16), payload: new Uint8Array(4) }),
+    pass: async (ms: number): Promise<void> => {
+      for (let passed = 0; passed < ms; passed++) {
+        for (const end of control.ends) if (end.hasWork) end.step();
+        await time.run(1);
+      }
+    },
+  };
+}
+
+/** The index of no actor. */
+const NOBODY = 99;
+
+test('DRAIN-3: what found no room in a mailbox goes back before the links close', async () => {
+  const { control, closes, tell, pass } = scene();
+  for (let n = 0; n < 1_000; n++) tell();
+  await pass(10);
+  control.post({ kind: 'stop' });
+  await pass(100);
+  // A mailbox takes 160 from another thread.
+  expect(closes).toEqual([840]);
+});
+
+test('DRAIN-3: so does what comes while the node waits for that', async () => {
+  const { link, control, closes, tell, pass } = scene();
+  link.bufferedBytes = () => 1_000;
+  tell(NOBODY);
+  control.post({ kind: 'stop' });
+  await pass(100);
+  tell();
+  await pass(1);
+  link.bufferedBytes = () => 0;
+  await pass(20);
+  expect(closes).toEqual([2]);
+});
+
+test.for(['left', 'removed'])('DRAIN-3: who is out (%s) waits for nothing', async (how) => {
+  const { link, control, closes, tell, pass } = scene();
+  if (how === 'left') void control.leave();
+  else link.handler?.ended('removed');
+  await pass(10);
+  link.bufferedBytes = () => 1_000;
+  tell(NOBODY);
+  control.post({ kind: 'stop' });
+  await pass(10);
+  expect(closes).toEqual([1]);
+});

@@ -14,6 +14,11 @@ export interface Keyed {
   use(): ActorRefObject;
 }
 
+/** Counts the calls that are under way. */
+export interface SendCount {
+  sends: number;
+}
+
 /** By the way of sending, what makes one. */
 export type KeySenderMakers = Readonly<Record<Way, (ref: Keyed) => object>>;
 
@@ -24,8 +29,9 @@ const REF = Symbol('ref');
 export function keySenderMakers(
   memory: GeneratedMemory,
   messages: readonly string[],
+  count: SendCount,
 ): KeySenderMakers {
-  return compileIn(memory, { REF }, `return {
+  return compileIn(memory, { REF, count }, `return {
     tell: ${makerOf('tell', messages)},
     tellWait: ${makerOf('tellWait', messages)},
     ask: ${makerOf('ask', messages)},
@@ -35,7 +41,9 @@ export function keySenderMakers(
 /** A class, so that a key costs one object, and not a closure for each message. */
 function makerOf(way: Way, messages: readonly string[]): string {
   const methods = messages.map((name) => {
-    const call = `return this[REF].use().${way}.${name}(first, second);`;
+    const call = `const standIn = this[REF].use();
+      count.sends += 1;
+      try { return standIn.${way}.${name}(first, second); } finally { count.sends -= 1; }`;
     const body =
       way === 'tell' ? call : `try { ${call} } catch (error) { return Promise.reject(error); }`;
     return `${name}(first, second) { ${body} }`;

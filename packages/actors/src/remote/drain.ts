@@ -38,7 +38,8 @@ export async function drain(
 }
 
 /**
- * Before a stop, when the actors have ended: DRAIN-3 alone.
+ * Before a stop, when the actors have ended: DRAIN-3 alone. Mail that is paused is not for
+ * `hasMail`: two nodes that stop would wait for each other.
  * @param isOut true once the node is no member, so that no other takes anything of it
  */
 export function drainReturns(

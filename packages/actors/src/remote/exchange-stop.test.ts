@@ -1,7 +1,7 @@
 /** The stop of a node whose worker does nothing, and to which the test plays another. */
 import { expect, test } from 'vitest';
 import type { ActorRef } from '../contract/ref.js';
-import { Link, Total } from '../fixtures/near-node.js';
+import { far, Link, Total } from '../fixtures/near-node.js';
 import { CONTROL_THREAD } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { SteppedControl } from '../testing/stepped-control.js';
@@ -25,7 +25,7 @@ function scene() {
   const closes: number[] = [];
   link.close = async () => void closes.push(bounces());
   return {
-    link, control, closes,
+    system, link, control, closes,
     tell: (to = low): void => link.receive(FrameKind.tell,
       { low: to, high: high | (link.number << 16), payload: new Uint8Array(4) }),
     pass: async (ms: number): Promise<void> => {
@@ -61,6 +61,34 @@ test('DRAIN-3: so does what comes while the node waits for that', async () => {
   link.bufferedBytes = () => 0;
   await pass(20);
   expect(closes).toEqual([2]);
+});
+
+test('DRAIN-3: the other node is told once to keep the rest, and not to go on', async () => {
+  const { link, control, tell, pass } = scene();
+  const told = (): readonly number[] =>
+    link.sent.map(({ kind }) => kind).filter((kind) => kind !== FrameKind.bounce);
+  for (let n = 0; n < 2_000; n++) tell();
+  await pass(1);
+  expect(told()).toEqual([FrameKind.pause]);
+  control.post({ kind: 'stop' });
+  await pass(100);
+  expect(told()).toEqual([FrameKind.pause, FrameKind.pause]);
+});
+
+test('DRAIN-3: mail that is paused holds up a leave, and no stop', async () => {
+  const { system, link, control, closes, pass } = scene();
+  const total = system.spawnOn('far', Total);
+  await pass(5);
+  link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+  link.receive(FrameKind.pause, far(7));
+  total.tell.add({ by: 1 });
+  let hasLeft = false;
+  void control.leave().then(() => (hasLeft = true));
+  await pass(100);
+  control.post({ kind: 'stop' });
+  // A leave under way has 3 s of a stop.
+  await pass(3_100);
+  expect([hasLeft, closes]).toEqual([false, [0]]);
 });
 
 test.for(['left', 'removed'])('DRAIN-3: who is out (%s) waits for nothing', async (how) => {

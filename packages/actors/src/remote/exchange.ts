@@ -240,7 +240,8 @@ export class Exchange {
   leave(): Promise<void> {
     // The first before the second: a worker may return the last mail in between.
     const hasMail = (): boolean => this.clusterActors.once.hasLastMail ||
-      this.#hasMail() || this.#standIns.awaitWithMail || this.#handOns.areOpen;
+      this.#hasMail() || this.#outgoing.held.awaitsActor ||
+      this.#standIns.awaitWithMail || this.#handOns.areOpen;
     return this.clusterActors.leave(async () => {
       await drain(this.#thread, this.#peers, hasMail, () => this.clusterActors.isStopping);
       await this.#parts.seat.leave();

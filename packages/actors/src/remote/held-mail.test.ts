@@ -27,7 +27,7 @@ test('HELD-1: mail for an actor without room waits for `resume`, and a leave for
   const { held, peer, standIns, released } = scene(2, true);
   expect([released(4), held.isDue, held.isEmpty]).toEqual([[], false, false]);
   held.resume(standIns[1] as StandIn);
-  expect([released(4), held.isForLiving]).toEqual([[1], true]);
+  expect([released(4), held.awaitsActor]).toEqual([[1], true]);
   peer.state = 'suspect';
-  expect(held.isForLiving).toBe(false);
+  expect(held.awaitsActor).toBe(false);
 });

@@ -24,9 +24,14 @@ export class HeldMail {
     return false;
   }
 
-  /** True if some is for a node that answers. */
-  get isForLiving(): boolean {
+  /** True if some waits for room in the link to a node that answers. */
+  get awaitsLink(): boolean {
     for (const { state } of this.#lines.keys()) if (state === 'alive') return true;
+    return false;
+  }
+
+  /** True if some waits for its actor on such a node. */
+  get awaitsActor(): boolean {
     for (const { peer } of this.#closed) if (peer.state === 'alive') return true;
     return false;
   }

@@ -81,6 +81,8 @@ export class IncomingMail {
   readonly #questions = new Map<number, Question>();
   #ticket = 0;
   #isClosed = false;
+  /** By `queueKey`: who was told since then to send no more. */
+  readonly #turnedAway = new Set<string>();
   /** Of the ask in hand. */
   #deadlineMs = 0;
 
@@ -104,7 +106,7 @@ export class IncomingMail {
       .some(({ own }) => this.#isClosed || !this.#thread.isAlive(own.low, own.high));
   }
 
-  /** From now on all actors count as ended. */
+  /** From now on all mail goes back, and its nodes are told to keep the rest. */
   close(): void {
     this.#isClosed = true;
   }
@@ -152,7 +154,7 @@ export class IncomingMail {
           hasPut = true;
           this.#count(own, queue.frames - frames);
         }
-        if (queue.pauses > 0 && multiplesOf(queue, RESUME) === 0) {
+        if (queue.pauses > 0 && !this.#isClosed && multiplesOf(queue, RESUME) === 0) {
           queue.pauses = 0;
           peer.send(FrameKind.resume, this.#border.idHere(own));
         }
@@ -230,8 +232,9 @@ export class IncomingMail {
       if (nowMs > this.#deadlineMs)
         return this.#refuse(peer, frame, 'ACTORS_ASK_TIMEOUT', 'had no room in time');
     }
-    const behaviour = this.#isClosed ? -1 : this.#thread.behaviourOf(own.low, own.high);
+    const behaviour = this.#thread.behaviourOf(own.low, own.high);
     if (behaviour < 0) return this.#refuse(peer, frame, 'ACTORS_EXITED', 'has ended');
+    if (this.#isClosed) return this.#turnAway(peer, own, frame);
     const message = this.#shapes.of(behaviour)?.messages[frame.detail & MESSAGE_MASK];
     const isAnswered = message?.result !== 'none' || frame.kind === FrameKind.tell;
     if (message === undefined || !isWhole(message, frame) || !isAnswered) {
@@ -328,6 +331,15 @@ export class IncomingMail {
     words[at + ASK_THREAD] = index;
     words[at + ASK_TICKET] = this.#ticket;
     words[at + REPLY_SLOT] = reserved;
+  }
+
+  /** Nobody hears of the end of this actor: its senders would go on, and the stop wait for them. */
+  #turnAway(peer: Peer, own: IdWords, frame: Frame): true {
+    const key = queueKey(peer, own);
+    if (!this.#turnedAway.has(key) && peer.state !== 'gone')
+      peer.send(FrameKind.pause, this.#border.idHere(own));
+    this.#turnedAway.add(key);
+    return this.#refuse(peer, frame, 'ACTORS_EXITED', 'has ended');
   }
 
   #refuse(peer: Peer, frame: Frame, code: ActorsErrorCode, text: string): true {

@@ -11,8 +11,11 @@ import { IDLE_MS, LOOKS } from './key-places.js';
 
 export const Tab = actor(import.meta.url, 'Tab', {
   init: (_self, _key: string) => [] as number[],
-  messages: { add: { n: u32 }, all: reply(value<readonly number[]>()), close: {} },
+  messages: {
+    add: { n: u32 }, all: reply(value<readonly number[]>()), close: {}, share: { other: ref() },
+  },
   receive: {
+    share: ({ state }) => void state.push(0),
     add: ({ state }, { n }) => void state.push(n),
     all: ({ state }, message) => message.reply(state),
     close: (self) => self.stop(),
@@ -197,6 +200,25 @@ test('PLACE-1: so does a tell that waits, when the mailbox has just become empty
   b.sharded('tabs', Tab);
   await settled(told);
   expect(await settled(tab.ask.all())).toEqual([1]);
+});
+
+test('PLACE-1: and a send whose payload takes a place', async () => {
+  const { tabs, pass, settled } = await pair();
+  const other = tabs.of('other');
+  await pass();
+  await pass(IDLE_MS);
+  const tab = tabs.of('one');
+  await pass();
+  await pass(IDLE_MS);
+  tab.tell.share({ other });
+  expect(await settled(tab.ask.all())).toEqual([0]);
+});
+
+test('a send that throws keeps no place', async () => {
+  const { tabs, idle, used } = await pair();
+  expect(() => tabs.of('one').tell.add({ n: -1 })).toThrow('must be');
+  await idle();
+  expect(used()).toBe(1);
 });
 
 test.for(['localId', 'incarnation'] as const)('PLACE-2: who reads %s keeps it', async (name) => {

@@ -3,7 +3,8 @@
  * is no end of keys: so each new key has the thread give back some that it does not use any more.
  *
  * PLACE-1: a key has one place on a thread, since two would not keep the order of one sender. So it
- *   is given back only when all its mail has left, and no tell waits for it.
+ *   is given back only when all its mail has left, and no tell waits for it. Nor during a
+ *   send, whose payload may need a new place while its receiver's has no mail yet.
  * PLACE-2: it is kept for good once anybody else may know its id. An id is two words, of which
  *   nobody counts the copies.
  * PLACE-3: it stays while it stands for an actor, and for IDLE_MS after. Exits and monitors reach
@@ -11,6 +12,7 @@
  */
 import { indexOfId } from '../actor-id.js';
 import type { ActorRef } from '../contract/ref.js';
+import type { SendCount } from '../generated/key-senders.js';
 import { waitingFor } from '../mail-account.js';
 import { Signal } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
@@ -34,7 +36,8 @@ export interface KeyPlace {
 }
 
 /** See the file's header. */
-export class KeyPlaces {
+export class KeyPlaces implements SendCount {
+  sends = 0;
   readonly #thread: ActorThread;
   readonly #request: (key: string) => ActorRefObject;
   readonly #byKey = new Map<string, KeyPlace>();
@@ -62,7 +65,8 @@ export class KeyPlaces {
   #make(key: string): KeyPlace {
     const madeMs = this.#thread.coarseMs || this.#thread.clock.monotonicMs();
     // First, so that a node without room has some again soon.
-    for (let look = Math.min(LOOKS, this.#loose.length); look > 0; look--) this.#look(madeMs);
+    const looks = this.sends > 0 ? 0 : Math.min(LOOKS, this.#loose.length);
+    for (let look = 0; look < looks; look++) this.#look(madeMs);
     const standIn = this.#request(key);
     const place: KeyPlace = { key, standIn, madeMs, state: 'loose', ref: undefined };
     this.#byKey.set(key, place);

@@ -26,7 +26,7 @@ export function keyRefMaker(
   places: KeyPlaces,
   { messages }: AnyBehaviour,
 ): (place: KeyPlace) => ActorRef {
-  const type = { thread, places, ...keySenderMakers(thread, Object.keys(messages)) };
+  const type = { thread, places, ...keySenderMakers(thread, Object.keys(messages), places) };
   return (place) => new KeyRef(type, place);
 }
 

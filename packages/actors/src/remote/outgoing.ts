@@ -90,10 +90,10 @@ export class OutgoingMail {
     return hasCalled;
   }
 
-  /** True while mail has not left that a node which answers could take. */
+  /** True while mail has not left that a node which answers could take, unless it is paused. */
   get hasMail(): boolean {
     const { notices, runQueue } = this.#thread.mail;
-    return notices.hasReady || runQueue.size > 0 || this.held.isForLiving;
+    return notices.hasReady || runQueue.size > 0 || this.held.awaitsLink;
   }
 
   /** Sends mail of a stand-in that was scheduled. False if it waits (OUTGOING-1). */

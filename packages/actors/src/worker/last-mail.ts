@@ -8,6 +8,7 @@ const { owner } = ActorBlock.word;
 
 /** Ends those that have mail of the actors which `endAll` leaves: of shared state (DRAIN-3). */
 export function returnLastMail(thread: ActorThread, scheduler: Scheduler): void {
+  scheduler.stealing.takeHanded();
   scheduler.drainReady();
   for (let index = 1; index < thread.memory.actorsUsed; index++) {
     const isOwn = Atomics.load(thread.words, thread.blockOf(index) + owner) === thread.index;

@@ -1,9 +1,11 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
+import { countDeadLetters } from '../dead-letters.js';
 import { u32 } from '../kinds.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
 import { steppedSystem } from '../testing/index.js';
 import type { SteppedSystem } from '../testing/index.js';
+import { returnLastMail } from './last-mail.js';
 
 const STEAL_REQUEST = ThreadBlock.word.stealRequest;
 const ran: number[] = [];
@@ -250,4 +252,20 @@ test('the state, the mail and the signals of an actor move with it', async () =>
   await stepped.settle();
   expect(mobiles.some(({ alive }) => alive)).toBe(false);
   expect(stepped.exits.map(({ reason }) => reason)).toEqual(mobiles.map(() => 'killed'));
+});
+
+test.each(['before', 'after'])('STEALING-2: a stop %s a theft misses no mail', async (when) => {
+  const stepped = system();
+  const [victim, thief] = stepped.workers;
+  const mobiles = Array.from({ length: 9 }, () => stepped.spawn(0, Mobile));
+  await stepped.settle();
+  for (const mobile of mobiles) mobile.tell.add();
+  if (when === 'before') {
+    vi.spyOn(victim.thread, 'stopping', 'get').mockReturnValue(true);
+    returnLastMail(thief.thread, thief.scheduler);
+  }
+  steal(stepped);
+  if (when === 'after') returnLastMail(thief.thread, thief.scheduler);
+  returnLastMail(victim.thread, victim.scheduler);
+  expect([ran.length, countDeadLetters(stepped.memory).waiting]).toEqual([1, 8]);
 });

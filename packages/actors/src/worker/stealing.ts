@@ -5,9 +5,9 @@
  *   the taker moves the whole remote stack to the local list before it stores itself as the owner.
  *   Between the two everybody's mail goes to the remote stack, behind what came before. The heir
  *   stays until the actor ends: who saw no owner then finds one of the two.
- * STEALING-2: no actor moves that is pinned, awaits, or is not runnable. One with isolate state
- *   needs a snapshot, and stays while it has buffers, a lease or a pending ask, or it or the
- *   system stops.
+ * STEALING-2: no actor moves that is pinned, awaits, or is not runnable, nor while the system
+ *   stops. One with isolate state needs a snapshot, and stays while it has buffers, a lease or a
+ *   pending ask, or stops.
  * STEALING-3: a worker asks one other at a time; who asks again takes back what was not answered.
  * STEALING-4: asking and waking slow down while nothing is handed over, so that actors which must
  *   stay cost the idle workers no CPU. Waking is quick again as soon as an actor that may move has
@@ -153,7 +153,7 @@ export class Stealing {
   private give(taker: number): number {
     const { runQueue } = this.mail;
     const runnable = runQueue.size;
-    if (runnable < this.threshold) return 0;
+    if (runnable < this.threshold || this.thread.stopping) return 0;
     const wanted = Math.min(HANDED_MAX, runnable >> 1);
     const kept: number[] = [];
     let given = 0;

@@ -91,6 +91,26 @@ test('DRAIN-3: mail that is paused holds up a leave, and no stop', async () => {
   expect([hasLeft, closes]).toEqual([false, [0]]);
 });
 
+test('DRAIN-3: mail behind a full link, where letters may be, holds up a stop', async () => {
+  const { system, link, control, closes, pass } = scene();
+  const total = system.spawnOn('far', Total);
+  await pass(5);
+  link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+  link.isFull = true;
+  // The first waits for the link, the second in its mailbox.
+  for (const by of [1, 2]) {
+    total.tell.add({ by });
+    await pass(1);
+  }
+  control.post({ kind: 'stop' });
+  await pass(100);
+  expect(closes).toEqual([]);
+  link.isFull = false;
+  await pass(20);
+  const tells = link.sent.filter(({ kind }) => kind === FrameKind.tell);
+  expect([closes, tells.length]).toEqual([[0], 2]);
+});
+
 test.for(['left', 'removed'])('DRAIN-3: who is out (%s) waits for nothing', async (how) => {
   const { link, control, closes, tell, pass } = scene();
   if (how === 'left') void control.leave();

@@ -38,3 +38,12 @@ test.each([[1, 8], [1, 64], [4, 16]])(
     expect(host).toBeLessThanOrEqual(2 * SHARDS * nodes);
     expect(change).toBeLessThanOrEqual(2 * SHARDS * nodes * types);
   });
+
+test('who asks with another version of the behaviour is told that it is the version', () => {
+  const thread = { behaviourName: () => 'Account' };
+  const parts = { self: { id: 'self' }, peers: () => [], thread };
+  const holder = new ShardHolder(parts as unknown as ShardTenureParts); // it gets no shard
+  holder.host('accounts', 0);
+  expect(() => holder.open('accounts', 'alice', 1))
+    .toThrow('actors of accounts behave as another version of Account');
+});

@@ -19,7 +19,7 @@ import { compileReplier } from './generated/replies.js';
 import type { Replier } from './generated/replies.js';
 import { ActorBlock, MessageSlot } from './layouts.js';
 import { INLINE_BYTES } from './limits.js';
-import { HOLDS_REFS } from './phases.js';
+import { CONTROL_THREAD, HOLDS_REFS } from './phases.js';
 import type { Doubt, ReplyInDoubt } from './protocol.js';
 import { isValue } from './program.js';
 import type { CompiledMessage } from './program.js';
@@ -239,7 +239,8 @@ function endAsk(thread: ActorThread, slot: number, code: ActorsErrorCode, text: 
   const at = thread.payloadWord(slot) - INLINE_WORD;
   const asker = thread.words[at + ASK_THREAD];
   if (asker === 0) return;
-  if (asker !== thread.index) {
+  // The control thread's asks are other nodes', whose answers it takes from its inbox.
+  if (asker !== thread.index || asker === CONTROL_THREAD) {
     sendFailure(thread, at, code, text);
     return;
   }

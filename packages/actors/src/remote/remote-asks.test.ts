@@ -5,6 +5,7 @@ import { textOf } from '../errors.js';
 import { far, near, standIn, Total } from '../fixtures/near-node.js';
 import { systemStats } from '../inspect.js';
 import type { ActorRefObject } from '../ref-object.js';
+import { steppedCluster } from '../testing/stepped-cluster.js';
 import { FrameKind } from './frame.js';
 
 const GET = 1;
@@ -58,6 +59,19 @@ test('INCOMING-3: an ask that is passed on takes the rest of its time along', as
   await system.time.run(100);
   await system.settle();
   expect(link.last(FrameKind.ask)).toMatchObject({ ...far(7), fromLow: 800 });
+});
+
+test('INCOMING-2: an ask that is passed on fails when the next node is silent', async () => {
+  const nodes = steppedCluster(['a', 'b', 'third'], { behaviours: [Total], workers: 1 });
+  const b = nodes.system('b');
+  b.main.names.register('total', b.spawnOn('third', Total));
+  const total = nodes.system('a').actorOn('b', 'total', Total);
+  await nodes.settle();
+  let failure = '';
+  total.ask.get().catch((error: unknown) => void (failure = textOf(error)));
+  nodes.change('third', 'suspect');
+  await nodes.settle();
+  expect(failure).toContain('is out of reach on node third, which is suspect');
 });
 
 test('ASKED-3: an ask at the end of a long turn has all its time', async () => {

@@ -56,8 +56,8 @@ export function isLetter(thread: ActorThread, slot: number): boolean {
  */
 export function returnLetter(thread: ActorThread, slot: number, cause: DeadLetterCause): boolean {
   const { words, mail, memory } = thread;
+  if (!isReturnable(thread, slot)) return false;
   const at = headerOf(thread, slot);
-  if (!isReturnable(thread, at)) return false;
   const low = words[at + FROM_LOW];
   const high = words[at + FROM_HIGH];
   const toLow = words[at + TO_LOW];
@@ -113,9 +113,10 @@ export function handleLetter(thread: ActorThread, self: unknown, slot: number): 
   throw new ActorsError('ACTORS_NOT_SUPPORTED', text);
 }
 
-/** RETURN-4. */
-function isReturnable(thread: ActorThread, at: number): boolean {
+/** True if the message in a slot goes back to its sender when it is not handled (RETURN-4). */
+export function isReturnable(thread: ActorThread, slot: number): boolean {
   const { words } = thread;
+  const at = headerOf(thread, slot);
   const low = words[at + FROM_LOW];
   const high = words[at + FROM_HIGH];
   if (low === 0 || words[at + ASK_THREAD] !== 0 || words[at + RECEIVER] !== 0) return false;

@@ -64,6 +64,12 @@ export class ClusterActors {
     return text === undefined ? undefined : { text, isName: name !== undefined };
   }
 
+  /** There may be mail in a stand-in without an actor. */
+  look(standIn: StandIn): void {
+    this.once.look(standIn);
+    this.routes.look(standIn);
+  }
+
   /** False for a frame of another kind. */
   receive(peer: Peer, frame: Frame): boolean {
     switch (frame.kind) {

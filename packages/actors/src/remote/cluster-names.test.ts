@@ -187,7 +187,7 @@ test('what cannot have a name, and who is not as was thought', async () => {
   await settled(nodes, b.registerInCluster('x', b.spawn(0, Counter)));
   const wrong = a.actorInCluster('x', Other);
   await nodes.settle();
-  expect(wrong.alive).toBe(false);
+  expect([wrong.alive, wrong.running]).toEqual([true, false]); // STAND-IN-5
 });
 
 test('GROUP-1: a group has members on several nodes, by rank, and says whom it lost', async () => {
@@ -263,7 +263,7 @@ test('WHEREABOUTS-3: who was refused for its behaviour waits for the next actor 
   const first = b.spawn(0, Other);
   await settled(nodes, b.registerInCluster('total', first));
   await expect(settled(nodes, a.actorInCluster('total', Counter).ask.get()))
-    .rejects.toThrow('behaves in another way');
+    .rejects.toThrow('the actor of its name behaves as Other');
   b.exit(first, 'normal');
   await nodes.settle();
   const waiting = a.actorInCluster('total', Counter).ask.get();

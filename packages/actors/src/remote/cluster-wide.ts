@@ -86,6 +86,11 @@ export class ClusterWide {
     return this.#whereabouts.nameOf(standIn);
   }
 
+  /** See Whereabouts. */
+  look(standIn: StandIn): void {
+    this.#whereabouts.look(standIn);
+  }
+
   /** False for a frame of another kind. */
   receive(peer: Peer, frame: Frame): boolean {
     if (frame.kind === FrameKind.seek) this.#whereabouts.sought(peer, frame);

@@ -360,6 +360,21 @@ test('WHEREABOUTS-2: what is told late of an earlier actor changes nothing', asy
   }
 });
 
+test('WHEREABOUTS-5: mail is refused for the latest actor alone, until its end', async () => {
+  const { link, system } = near();
+  const total = system.actorInCluster('total', Total);
+  await system.settle();
+  const payload = new TextEncoder().encode('name/total');
+  const tell = async (low: number, detail: number): Promise<number> => {
+    total.tell.add({ by: 1 });
+    link.receive(FrameKind.located, { ...far(low), number: 1, detail, fromLow: 9, payload });
+    await system.settle();
+    return systemStats(system.main).deadLetters.notDelivered;
+  };
+  expect([await tell(8, 2), await tell(7, 1), await tell(8, 2)]).toEqual([1, 1, 3]);
+  expect([await tell(0, 3), await tell(0, 3)]).toEqual([3, 3]);
+});
+
 /** Held for good by whoever asks first. */
 const held: Lease = {
   name: '', epoch: 1, isHeld: () => true, validForMs: () => Infinity,

@@ -101,7 +101,10 @@ export class Exchange {
     const mail = { thread, border, shapes, attachments, cargo };
     const letters = new Letters(mail);
     const outgoing = (this.#outgoing = new OutgoingMail(mail, letters, look));
-    const incoming = (this.#incoming = new IncomingMail(mail));
+    const incoming = (this.#incoming = new IncomingMail(mail, ({ low }) => {
+      const passing = standIns.at(indexOfId(low));
+      if (passing !== undefined) this.#seekActor(passing);
+    }));
     const watches = (this.#watches = new Watches(thread, border, blocks, ready));
     const bonds = (this.#bonds = new Bonds({ thread, border, standIns }));
     const tethers = (this.#tethers = new Tethers({ thread, border, bonds }));
@@ -309,8 +312,13 @@ export class Exchange {
     }
     if ((bits & EXITS) !== 0) this.#standIns.signal(standIn, bits & EXITS);
     if (words[block + plain.scheduled] === 0 && mail.hasMail(block)) mail.schedule(index, block);
+    this.#seekActor(standIn);
+  }
+
+  /** For a stand-in that may have mail and no actor. */
+  #seekActor(standIn: StandIn): void {
     if (standIn.actor !== undefined) return;
-    this.clusterActors.routes.look(standIn);
+    this.clusterActors.look(standIn);
     this.#waitingAsks.watch(standIn);
   }
 

@@ -75,6 +75,7 @@ export class IncomingMail {
   readonly #attachments: Attachments;
   readonly #cargo: Cargo;
   readonly #bursts: Bursts;
+  readonly #onPut: (own: IdWords) => void;
   readonly #buffers = new RunBuffers();
   readonly #queues = new Map<string, Queue>();
   readonly #waiting = new Map<number, number>();
@@ -86,7 +87,12 @@ export class IncomingMail {
   /** Of the ask in hand. */
   #deadlineMs = 0;
 
-  constructor({ thread, border, shapes, attachments, cargo }: MailParts) {
+  /** @param onPut hears of mail for an actor: that of this thread announces itself to nobody */
+  constructor(
+    { thread, border, shapes, attachments, cargo }: MailParts,
+    onPut: (own: IdWords) => void,
+  ) {
+    this.#onPut = onPut;
     this.#thread = thread;
     this.#border = border;
     this.#shapes = shapes;
@@ -127,7 +133,7 @@ export class IncomingMail {
     }
     let queue = this.#queues.size === 0 ? undefined : this.#queues.get(queueKey(peer, own));
     if (queue === undefined) {
-      if (this.#put(peer, own, frame, undefined)) return;
+      if (this.#put(peer, own, frame, undefined)) return this.#onPut(own);
       queue = { peer, own, runs: [], frames: 0, bytes: 0, pauses: 0 };
       this.#queues.set(queueKey(peer, own), queue);
     }
@@ -153,6 +159,7 @@ export class IncomingMail {
         if (queue.frames < frames) {
           hasPut = true;
           this.#count(own, queue.frames - frames);
+          this.#onPut(own);
         }
         if (queue.pauses > 0 && !this.#isClosed && multiplesOf(queue, RESUME) === 0) {
           queue.pauses = 0;

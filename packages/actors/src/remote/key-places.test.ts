@@ -157,14 +157,23 @@ test('a key that is used again before its stand-in has ended has another', async
   expect([await settled(tab.ask.all()), used()]).toEqual([[1], 2]);
 });
 
-test('a reference that has ended by itself does not come back', async () => {
-  const { nodes, tabs, idle } = await pair({}, false);
-  nodes.join('c').sharded('tabs', Waiter);
-  const tab = tabs.of('one');
-  tab.tell.add({ n: 1 });
-  await idle();
-  expect([tab.alive, tabs.of('one').alive]).toEqual([false, true]);
-});
+test('STAND-IN-5: a key whose mail was refused gives its place back, unless a letter has it',
+  async () => {
+    const { nodes, a, tabs, idle, used } = await pair({}, false);
+    nodes.join('c').sharded('tabs', Waiter);
+    const waiter = a.spawn(0, Waiter, '');
+    tabs.of('one').tell.add({ n: 1 });
+    await idle();
+    const before = used();
+    tabs.of('two').tell.add({ n: 1 });
+    await idle();
+    expect(used()).toBe(before);
+    waiter.tell.addTo('three');
+    await idle();
+    waiter.tell.addTo('four');
+    await idle();
+    expect(used()).toBe(before + 2);
+  });
 
 test('PLACE-3: a place stays with its actor, and for IDLE_MS after', async () => {
   const { b, tabs, idle, pass } = await pair();

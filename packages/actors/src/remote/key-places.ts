@@ -29,8 +29,7 @@ export interface KeyPlace {
   readonly key: string;
   readonly standIn: ActorRefObject;
   readonly madeMs: number;
-  /** `ended`: by itself, as when the key's node has another version of the behaviour. */
-  state: 'loose' | 'kept' | 'givenBack' | 'ended';
+  state: 'loose' | 'kept' | 'givenBack';
   /** What `Sharded.of` has made of it. */
   ref: ActorRef | undefined;
 }
@@ -87,11 +86,11 @@ export class KeyPlaces implements SendCount {
   /** Unless a rule says no. */
   #giveBack(place: KeyPlace, nowMs: number): void {
     const thread = this.#thread;
-    const { low, high, alive } = place.standIn;
-    if (!alive) this.#drop(place, 'ended');
-    else if (isHandedOut(thread, low)) place.state = 'kept';
+    const { low, high } = place.standIn;
+    if (isHandedOut(thread, low)) place.state = 'kept';
     else if (this.#isIdle(place.standIn, nowMs)) {
-      this.#drop(place, 'givenBack');
+      place.state = 'givenBack';
+      this.#byKey.delete(place.key);
       thread.mail.notices.signal(low, high, Signal.end);
     }
   }
@@ -101,10 +100,5 @@ export class KeyPlaces implements SendCount {
     const thread = this.#thread;
     if (waitingFor(thread, indexOfId(low)) > 0 || thread.waits.isFor(low, high)) return false;
     return !thread.isRunning(low, high) && nowMs - unboundMs(thread, low) >= IDLE_MS;
-  }
-
-  #drop(place: KeyPlace, state: KeyPlace['state']): void {
-    place.state = state;
-    if (this.#byKey.get(place.key) === place) this.#byKey.delete(place.key);
   }
 }

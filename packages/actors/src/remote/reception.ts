@@ -7,7 +7,7 @@
  * RECEPTION-3: what cannot be handled is told once a second at most, so that it floods no log.
  */
 import type { ReturnCause } from '@ganglion/distribution';
-import { idKey, indexOfId } from '../actor-id.js';
+import { idKey } from '../actor-id.js';
 import { EXITS } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { Attachments } from './attachments.js';
@@ -95,9 +95,7 @@ export class Reception {
     const own = parts.border.ownOf(frame);
     switch (frame.kind) {
       case FrameKind.tell:
-      case FrameKind.ask:
-        this.#deliver(peer, own, frame);
-        return;
+      case FrameKind.ask: parts.incoming.deliver(peer, own, frame); return;
       case FrameKind.key: this.#importKey(peer, frame); return;
       case FrameKind.reply: parts.outgoing.answered(peer, frame); return;
       case FrameKind.bounce:
@@ -131,14 +129,6 @@ export class Reception {
         return;
       default: if (!parts.clusterActors.receive(peer, frame)) this.#handleRequest(peer, frame);
     }
-  }
-
-  #deliver(peer: Peer, own: IdWords | undefined, frame: FrameReader): void {
-    const { incoming, standIns, clusterActors } = this.#parts;
-    incoming.deliver(peer, own, frame);
-    // Mail of this thread announces itself to nobody, and the first starts the actor of a key.
-    const passing = own && standIns.at(indexOfId(own.low));
-    if (passing !== undefined) clusterActors.routes.look(passing);
   }
 
   /** It is told once: without room now, its stand-in is made for the first reference. */

@@ -10,6 +10,7 @@ import type { IdWords } from '../spawn.js';
 import { decodeUtf8, encodeUtf8 } from '../utf8.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
+import { otherBehaviour } from './other-behaviour.js';
 import type { Peer } from './peer.js';
 import { homeOf, SHARDS, shardOf } from './shard-map.js';
 import { ANSWER_MS, REST_MS, ShardTenure } from './shard-tenure.js';
@@ -90,9 +91,7 @@ export class ShardHolder {
   open(name: string, key: string, behaviour: number): IdWords | undefined {
     const shard = this.#types.get(name)?.[shardOf(key)];
     if (shard !== undefined && shard.type.behaviour !== behaviour) {
-      const { thread } = this.#parts;
-      const own = thread.behaviourName(shard.type.behaviour);
-      const what = own === thread.behaviourName(behaviour) ? `another version of ${own}` : own;
+      const what = otherBehaviour(this.#parts.thread, shard.type.behaviour, behaviour);
       throw new ActorsError('ACTORS_BEHAVIOUR_UNKNOWN', `actors of ${name} behave as ${what}`);
     }
     return shard?.tenures.at(-1)?.open(key);

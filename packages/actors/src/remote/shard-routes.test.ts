@@ -22,10 +22,11 @@ function scene() {
   const asked: string[] = [];
   const routes = new ShardRoutes({
     thread: {
-      timers, blockOf: () => 0, mail: { hasMail: () => true },
-      words: new Int32Array(16), memory: { heapWordOf: () => 0 },
+      timers, words: new Int32Array(16), memory: { heapWordOf: () => 0 },
     },
+    standIns: { hasMail: () => true },
     end: () => asked.push('ended'),
+    unbind: () => asked.push('unbound'),
     requests: {
       ask: ({ peer }: StandIn) => asked.push(`${peer.id} ${clock.monotonicMs()}`),
       forget: () => asked.push('given up'),
@@ -80,4 +81,11 @@ test('SHARD-5: a holder that gives its shard up is asked no more', async () => {
   routes.closing(B, about(2));
   await refuse('noActor', 100);
   expect(asked).toEqual(['b 0']);
+});
+
+test('SHARD-4: an actor that has ended for its module is one like any other', () => {
+  const { routes, standIn, asked } = scene();
+  standIn.actor = { low: 7, high: 0 };
+  expect(routes.lost(standIn, missing('behaviourUnknown', ''))).toBe(true);
+  expect(asked).toEqual(['b 0', 'unbound']);
 });

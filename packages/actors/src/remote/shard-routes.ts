@@ -95,10 +95,10 @@ export class ShardRoutes {
   look(standIn: StandIn): void {
     const target = this.#targets.get(standIn);
     if (target === undefined || standIn.actor !== undefined) return;
-    const { thread, requests } = this.#parts;
+    const { standIns, requests } = this.#parts;
     const { holder } = target.route;
     if (holder?.isOpen !== true || this.#asked.has(standIn)) return;
-    if (!thread.mail.hasMail(thread.blockOf(standIn.index))) return;
+    if (!standIns.hasMail(standIn)) return;
     this.#asked.add(standIn);
     standIn.peer = holder.peer;
     standIn.exits = 0; // of nobody: the actor did not run
@@ -110,11 +110,11 @@ export class ShardRoutes {
     const target = this.#targets.get(standIn);
     if (target === undefined) return false;
     this.#asked.delete(standIn);
-    if (exit.reason === 'behaviourUnknown') {
-      this.#forget(target, standIn);
-      return false;
-    }
     const hasRun = standIn.actor !== undefined;
+    if (!hasRun && exit.reason === 'behaviourUnknown') {
+      this.#parts.standIns.refuseMail(standIn, exit.text);
+      return true;
+    }
     const isFull = !hasRun && exit.reason === 'startFailed';
     const retryMs = isFull ? target.retryMs : RETRY_MS.min;
     target.retryMs = isFull ? Math.min(2 * retryMs, RETRY_MS.max) : retryMs;
@@ -166,9 +166,10 @@ export class ShardRoutes {
     const behaviour = peer.behaviours.get(number);
     if (behaviour === undefined) return;
     const [type, key] = keyOf(decodeUtf8(payload));
-    const known = this.#routeOf(type, shardOf(key))?.targets.get(key)?.standIns.values().next();
-    const standIn = known?.value ?? this.#parts.standIns.reserve(peer, behaviour);
-    if (known?.value === undefined) this.#adopt(standIn, type, key);
+    const known = [...this.#routeOf(type, shardOf(key))?.targets.get(key)?.standIns ?? []]
+      .find((standIn) => standIn.behaviour === behaviour);
+    const standIn = known ?? this.#parts.standIns.reserve(peer, behaviour);
+    if (known === undefined) this.#adopt(standIn, type, key);
     setHandedOut(this.#parts.thread, standIn.low, true);
     peer.keys.set(idKey(low, high), standIn);
   }

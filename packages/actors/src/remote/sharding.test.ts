@@ -424,7 +424,7 @@ test('what is no type or no key is refused', async () => {
   expect(accounts.of('x'.repeat(256)).alive).toBe(true);
 });
 
-test('a node whose type has another behaviour ends the references that ask it', async () => {
+test('a node whose type has another behaviour refuses the mail for its keys', async () => {
   const nodes = cluster(['a', 'b']);
   nodes.system('b').sharded('accounts', Account);
   const others = nodes.system('a').sharded('accounts', Stranger, { hosts: false });

@@ -10,6 +10,8 @@
  *   exits of one number for one.
  * STAND-IN-4 (ACTORS-O4): for a sender that waits, nearly all credits go to the remote end, since
  *   each filling costs two switches of threads. The block's next actor has the usual two ends.
+ * STAND-IN-5: one that follows a name or a key outlives an actor that behaves in another way, as
+ *   in a rolling upgrade. Its mail is refused meanwhile, each time by an answer of that node.
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import { ActorsError } from '../errors.js';
@@ -18,6 +20,8 @@ import { createFinalEnd, freeArgs } from '../final-end.js';
 import type { FinalEnd } from '../final-end.js';
 import { ActorBlock, StandInHeap } from '../layouts.js';
 import { Phase, reasonNumber } from '../phases.js';
+import { refuseRequest } from '../reply.js';
+import { isReturnable } from '../returned-letters.js';
 import { placeStandIn } from '../spawn.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
@@ -52,9 +56,12 @@ export class StandIns {
 
   /** True while mail waits for an actor to be found, and nothing says that it cannot be. */
   get awaitWithMail(): boolean {
-    const thread = this.#thread;
-    return [...this.#byIndex.values()].some(({ actor, peer, index }) =>
-      actor === undefined && peer.state === 'alive' && thread.mail.hasMail(thread.blockOf(index)));
+    return [...this.#byIndex.values()].some((standIn) =>
+      standIn.actor === undefined && standIn.peer.state === 'alive' && this.hasMail(standIn));
+  }
+
+  hasMail({ index }: StandIn): boolean {
+    return this.#thread.mail.hasMail(this.#thread.blockOf(index));
   }
 
   /** A new one for an actor that has none. @throws ActorsError ACTORS_ACTORS_EXHAUSTED */
@@ -140,6 +147,21 @@ export class StandIns {
     if (!isTold) return relations.exits.exited(standIn, event);
     for (const other of relations.linkedTo(standIn)) relations.sever(standIn, other, event);
     relations.telling.dropNews(relations.records.head(index), standIn);
+  }
+
+  /** Refuses the mail that waits in one without an actor (STAND-IN-5). */
+  refuseMail(standIn: StandIn, why: string): void {
+    const thread = this.#thread;
+    const { mail } = thread;
+    const block = thread.blockOf(standIn.index);
+    const text = `cannot be reached on node ${standIn.peer.id}: ${why}`;
+    mail.refill(block);
+    for (let slot = mail.take(block); slot !== 0; slot = mail.take(block)) {
+      if (isReturnable(thread, slot)) setHandedOut(thread, standIn.low, true);
+      refuseRequest(thread, slot, 'ACTORS_BEHAVIOUR_UNKNOWN', text, 'notDelivered');
+    }
+    mail.returnCredits(block);
+    this.callWaiter(standIn);
   }
 
   /** Keeps its mail where it is until `found`. */

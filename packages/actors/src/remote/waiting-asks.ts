@@ -32,7 +32,7 @@ export class WaitingAsks {
 
   /** A stand-in without an actor may have mail. */
   watch(standIn: StandIn): void {
-    if (!this.#thread.mail.hasMail(this.#thread.blockOf(standIn.index))) return;
+    if (!this.#standIns.hasMail(standIn)) return;
     this.#watched.add(standIn);
     if (this.#timer === undefined) this.#arm();
   }

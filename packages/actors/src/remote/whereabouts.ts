@@ -8,6 +8,8 @@
  *   higher number. What is told late of an earlier one changes nothing.
  * WHEREABOUTS-3: references outlive their actor. Their mail waits until the next one is known.
  * WHEREABOUTS-4: one that goes to another node follows the name there too.
+ * WHEREABOUTS-5: nobody hears of the end of an actor that no stand-in is for (STAND-IN-5). So its
+ *   node is asked whether it still has the name, before anything is made of that.
  */
 import { idKey } from '../actor-id.js';
 import { Signal } from '../phases.js';
@@ -17,6 +19,7 @@ import { decodeUtf8, encodeUtf8 } from '../utf8.js';
 import type { Border } from './border.js';
 import { epochFields, epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
+import { otherBehaviour } from './other-behaviour.js';
 import type { Peer, StandIn } from './peer.js';
 import type { StandIns } from './stand-ins.js';
 import { missing } from './told-exit.js';
@@ -34,8 +37,6 @@ export interface WhereaboutsParts {
   readonly peers: () => readonly Peer[];
   /** Lets `ended` be called for an actor of this node that no tree has. */
   readonly watch: (actor: IdWords) => void;
-  /** Ends a stand-in that follows nothing any more. */
-  readonly end: (standIn: StandIn, exit: ToldExit) => void;
 }
 
 /** An actor of this node, under a name. */
@@ -150,7 +151,17 @@ export class Whereabouts {
     this.#followed.set(name, followed);
     if (known === undefined)
       for (const peer of this.#parts.peers()) this.#seek(peer, name, FOLLOWS);
-    else if (known.latest?.hasEnded === false) this.#bind(standIn, known.latest);
+    else if (known.latest?.hasEnded !== false) return;
+    else if (isWatched(known)) this.#bind(standIn, known.latest);
+    else this.#seek(known.latest.peer, name, 0);
+  }
+
+  /** There may be mail in a stand-in without an actor (WHEREABOUTS-5). */
+  look(standIn: StandIn): void {
+    const name = this.#byStandIn.get(standIn);
+    if (name === undefined) return;
+    const latest = this.#followed.get(name)?.latest;
+    if (latest?.hasEnded === false) this.#seek(latest.peer, name, 0);
   }
 
   /** What a stand-in follows, if it does. */
@@ -209,7 +220,11 @@ export class Whereabouts {
     const epoch = epochIn(frame);
     const isLater = latest === undefined || epoch > latest.epoch ||
       (epoch === latest.epoch && detail > latest.number);
-    if (!isLater) return;
+    if (!isLater) {
+      if (!latest.hasEnded && epoch === latest.epoch && detail === latest.number)
+        for (const standIn of followed.standIns) this.#bind(standIn, latest);
+      return;
+    }
     const actor = { low, high };
     const behaviour = peer.behaviours.get(fromLow);
     const now = { epoch, number: detail, peer, actor, behaviour, hasEnded: isFree };
@@ -267,29 +282,25 @@ export class Whereabouts {
   }
 
   #bind(standIn: StandIn, { peer, actor, behaviour }: Location): void {
+    const { thread, standIns, unbind } = this.#parts;
+    // Told again, or its node has lost the lease for a while and the actor has lived on.
+    if (standIn.actor?.low === actor.low && standIn.actor.high === actor.high) return;
+    if (standIn.actor !== undefined) unbind(standIn, missing('nodeLost', 'it has moved'));
+    standIn.peer = peer;
     if (behaviour !== standIn.behaviour) {
-      this.#unfollow(standIn);
-      const text = `its name is an actor's of node ${peer.id} that behaves in another way`;
-      this.#parts.end(standIn, missing('behaviourUnknown', text));
+      const what = otherBehaviour(thread, behaviour, standIn.behaviour);
+      standIns.refuseMail(standIn, `the actor of its name behaves as ${what}`);
       return;
     }
-    // Its node has lost the lease for a while, and the actor has lived on.
-    if (standIn.actor?.low === actor.low && standIn.actor.high === actor.high) return;
-    if (standIn.actor !== undefined)
-      this.#parts.unbind(standIn, missing('nodeLost', 'it has moved'));
-    standIn.peer = peer;
     peer.send(FrameKind.watch, actor);
-    this.#parts.standIns.found(standIn, actor);
+    standIns.found(standIn, actor);
     // Links that were made meanwhile are told now (BOND-1).
-    this.#parts.thread.mail.notices.signal(standIn.low, standIn.high, Signal.related);
+    thread.mail.notices.signal(standIn.low, standIn.high, Signal.related);
   }
+}
 
-  #unfollow(standIn: StandIn): void {
-    const name = this.#byStandIn.get(standIn) ?? '';
-    this.#byStandIn.delete(standIn);
-    const standIns = this.#followed.get(name)?.standIns;
-    standIns?.delete(standIn);
-    // Nobody would hear of the end of its last actor.
-    if (standIns?.size === 0) this.#followed.delete(name);
-  }
+/** See WHEREABOUTS-5. */
+function isWatched({ standIns }: Followed): boolean {
+  for (const { actor } of standIns) if (actor !== undefined) return true;
+  return false;
 }

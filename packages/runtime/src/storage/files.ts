@@ -115,6 +115,19 @@ async function syncFolder(path: string): Promise<void> {
   }
 }
 
+/** Node's recursive `mkdir` never ends below a folder that takes no entries, such as /proc. */
+async function makeFolder(path: string): Promise<void> {
+  const found = await stat(path).catch(unlessMissing);
+  if (found?.isDirectory() === true) return;
+  const above = dirname(path);
+  if (above !== path) await makeFolder(above);
+  await mkdir(path).catch(async (error: unknown) => {
+    // Another caller may have been faster.
+    if (!isCode(error, 'EEXIST') || !(await stat(path)).isDirectory()) throw error;
+  });
+  await syncFolder(above);
+}
+
 function unlessMissing(error: unknown): undefined {
   if (!isMissing(error)) throw error;
 }
@@ -171,17 +184,7 @@ export const nodeFiles: Files = Object.freeze({
     }
   },
   remove: (path: string) => rm(path, { force: true }),
-  makeFolder: async (path: string) => {
-    const first = await mkdir(path, { recursive: true });
-    if (first === undefined) return;
-    // Every folder that has a new entry: from the new ones' parents up to the first one's.
-    const top = dirname(first);
-    let folder = path;
-    while (folder !== top) {
-      folder = dirname(folder);
-      await syncFolder(folder);
-    }
-  },
+  makeFolder,
   realPath: (path: string) => realpath(path),
   listFiles: (path: string, isWanted: (name: string) => boolean) => filesIn(path, '', isWanted, []),
 });

@@ -206,6 +206,18 @@ describe('nodeStorage', () => {
     await log.close();
   });
 
+  it.runIf(process.platform === 'linux')('fails where no folder can be made', async () => {
+    await expect(nodeStorage({ root: '/proc/none/below' }).replace('file', bytes('x')))
+      .rejects.toMatchObject({ code: 'RUNTIME_STORAGE_FAILED' });
+  });
+
+  it('makes one folder for several files at once', async () => {
+    const storage = nodeStorage({ root });
+    const names = ['new/deep/a', 'new/deep/b', 'new/c'];
+    await Promise.all(names.map((name) => storage.replace(name, bytes(name))));
+    expect(await storage.read('new/deep/b')).toEqual(bytes('new/deep/b'));
+  });
+
   it('RUNTIME_STORAGE_FAILED: names the file and keeps the system\'s error', async () => {
     await writeFile(join(root, 'file'), 'x');
     const storage = nodeStorage({ root });

@@ -67,6 +67,7 @@ test('what is wrong with a line is one sentence', LONG, async () => {
   const [port] = await freePorts(1);
   const listen = `tcp://127.0.0.1:${port}`;
   writeFileSync(place.path('broken.json'), '{');
+  writeFileSync(place.path('word'), 'hunter2');
   for (const [args, sentence] of [
     [[], 'node needs --id, a name of its own in the cluster'],
     [['--id', 'a', '--found', '--expect=3'], '--found and --expect were both given'],
@@ -74,6 +75,7 @@ test('what is wrong with a line is one sentence', LONG, async () => {
     [['--id', 'a', '--listen=7420'], 'listen is 7420, it must begin with one of tcp:, unix:, ws:'],
     [['--id', 'a', '--found', '--listen=tcp://x'], 'tcp://x'],
     [['broken.json', '--id', 'a'], 'broken.json cannot be loaded'],
+    [['word', '--id', 'a'], 'word cannot be loaded: it is missing or no script'],
     [[GUESTBOOK, '--id', 'a', '--listen', listen],
       'exports no function start(system, id)'],
   ]) {

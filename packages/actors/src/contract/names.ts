@@ -47,7 +47,7 @@ export interface ClusterNameRegistry {
   /**
    * Gives an actor of this node a name; resolves when it has it. It keeps the name through restarts
    * until it has ended for good or its node is gone. The same name for the same actor changes
-   * nothing.
+   * nothing. The names of a lost node are free when their leases have run out.
    * @throws ActorsError ACTORS_NAME_TAKEN; ACTORS_UNREACHABLE if the cluster has not decided within
    * the system's askTimeoutMs; ACTORS_NAME_INVALID, ACTORS_EXITED;
    * ACTORS_OPTION_INVALID for an actor of another node, and in a system without a cluster;

@@ -6,8 +6,8 @@
  * CLUSTER-NAME-2 (CLUSTER-C5): a registration ends: with the name, when another actor turns out to
  *   have it, or after the time of an ask: then nobody can decide. One that fails leaves the line,
  *   unless its node has lost this name's lease before.
- * CLUSTER-NAME-3: a name is free when its actor has ended for good, its node is gone, or the name
- *   was taken from it.
+ * CLUSTER-NAME-3: a name is free when its actor has ended for good, its node has left, the lease of
+ *   a lost node has run out, or the name was taken from it.
  */
 import type { Lease } from '@ganglion/distribution/contract';
 import type { Timer } from '@ganglion/runtime/contract';
@@ -188,7 +188,8 @@ class NameClaim implements Tenant {
 
   #undecided(): ActorsError {
     const { askTimeoutMs } = this.#parts.thread;
-    const text = `the cluster has not decided within ${askTimeoutMs} ms on the name ${this.#name}`;
+    const text = `the cluster has not decided within ${askTimeoutMs} ms on the name ${this.#name}` +
+      ": it has no majority, or a lost node's lease of that name has not run out";
     return new ActorsError('ACTORS_UNREACHABLE', text);
   }
 }

@@ -3,11 +3,13 @@
  * Append-only.
  *
  * DIRECTORY-1: an entry is read only after its `published` word is 1, and never changes then, but
- *   for the names of its messages, which are for people.
+ *   for the names of its messages, which are for people, and DIRECTORY-4.
  * DIRECTORY-2: a behaviour has one index. An entry counts when a compare-and-swap has made it the
  *   last of a list, in which its thread has seen no other of that behaviour.
  * DIRECTORY-3: a thread that loses that race, or ends before, leaves an entry that nobody refers
  *   to.
+ * DIRECTORY-4: whether its actors take letters back is said by this node's own code, before one of
+ *   them runs. Another node's of the same shape, which may have made the entry, can differ in that.
  */
 import type { Region } from '@ganglion/memory';
 import { isBehaviour } from './behaviour.js';
@@ -93,14 +95,13 @@ export class BehaviourDirectory {
     }
     const packed = packShape(shape);
     const shapeBytes = packed.length + textBytes <= TEXT_BYTES ? packed.length : 0;
-    const entry = plan.sections.behaviours.word + index * ENTRY_WORDS;
+    const entry = this.entryOf(index);
     const text = entry * 4 + BehaviourEntry.offset.text;
     bytes.set(packed.subarray(0, shapeBytes), text);
     bytes.set(texts[0], text + shapeBytes);
     bytes.set(texts[1], text + shapeBytes + texts[0].length);
     words[entry + BehaviourEntry.plain.urlBytes] = texts[0].length;
     words[entry + BehaviourEntry.plain.nameBytes] = texts[1].length;
-    words[entry + BehaviourEntry.plain.returns] = shape.returns ? 1 : 0;
     words[entry + BehaviourEntry.plain.shapeBytes] = shapeBytes;
     Atomics.store(words, entry + BehaviourEntry.word.published, 1);
     while (Atomics.compareExchange(words, this.link, 0, index + 1) !== 0) {
@@ -115,10 +116,9 @@ export class BehaviourDirectory {
   at(index: number): ExportName {
     const known = this.names.get(index);
     if (known !== undefined) return known;
-    const { words, plan, bytes } = this.region;
-    const entry = plan.sections.behaviours.word + index * ENTRY_WORDS;
-    if (Atomics.load(words, entry + BehaviourEntry.word.published) !== 1)
-      return { module: '', name: 'unpublished' };
+    if (!this.has(index)) return { module: '', name: 'unpublished' };
+    const { words, bytes } = this.region;
+    const entry = this.entryOf(index);
     const text =
       entry * 4 + BehaviourEntry.offset.text + words[entry + BehaviourEntry.plain.shapeBytes];
     const middle = text + words[entry + BehaviourEntry.plain.urlBytes];
@@ -133,8 +133,8 @@ export class BehaviourDirectory {
 
   /** The shape of a published index; undefined if there was no room for it. */
   shapeAt(index: number): BehaviourShape | undefined {
-    const { words, plan, bytes } = this.region;
-    const entry = plan.sections.behaviours.word + index * ENTRY_WORDS;
+    const { words, bytes } = this.region;
+    const entry = this.entryOf(index);
     const text = entry * 4 + BehaviourEntry.offset.text;
     const length = words[entry + BehaviourEntry.plain.shapeBytes];
     return length === 0 ? undefined : unpackShape(bytes.slice(text, text + length));
@@ -152,28 +152,42 @@ export class BehaviourDirectory {
   }
 
   private restOf(index: number): Uint8Array {
-    const { words, plan, bytes } = this.region;
-    const entry = plan.sections.behaviours.word + index * ENTRY_WORDS;
+    const { words, bytes } = this.region;
+    const entry = this.entryOf(index);
     const { shapeBytes, urlBytes, nameBytes } = BehaviourEntry.plain;
     const used = words[entry + shapeBytes] + words[entry + urlBytes] + words[entry + nameBytes];
     const text = entry * 4 + BehaviourEntry.offset.text;
     return bytes.subarray(text + used, text + TEXT_BYTES);
   }
 
-  /** True if actors of a published index take their letters back. */
+  /** True for a published index, of any number. */
+  has(index: number): boolean {
+    if (index < 0 || index >= MAX_BEHAVIOURS) return false;
+    return Atomics.load(this.region.words, this.entryOf(index) + BehaviourEntry.word.published) > 0;
+  }
+
+  /** A thread has the code of an index (DIRECTORY-4). */
+  declare(index: number, { code }: AnyBehaviour): void {
+    if (code.returned !== undefined)
+      this.region.words[this.entryOf(index) + BehaviourEntry.plain.returns] = 1;
+  }
+
+  /** True if this node's actors of a published index take their letters back. */
   returns(index: number): boolean {
-    const { words, plan } = this.region;
-    const entry = plan.sections.behaviours.word + index * ENTRY_WORDS;
-    return words[entry + BehaviourEntry.plain.returns] === 1;
+    return this.region.words[this.entryOf(index) + BehaviourEntry.plain.returns] === 1;
+  }
+
+  private entryOf(index: number): number {
+    return this.region.plan.sections.behaviours.word + index * ENTRY_WORDS;
   }
 
   /** Looks at the entries that have come to the list since. */
   private look(key: string): number | undefined {
-    const { words, plan } = this.region;
+    const { words } = this.region;
     for (let next; (next = Atomics.load(words, this.link)) !== 0;) {
       const index = next - 1;
       this.indices.set(keyOf(this.at(index), this.shapeAt(index)?.hash), index);
-      this.link = plan.sections.behaviours.word + index * ENTRY_WORDS + BehaviourEntry.word.next;
+      this.link = this.entryOf(index) + BehaviourEntry.word.next;
     }
     return this.indices.get(key);
   }

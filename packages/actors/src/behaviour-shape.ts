@@ -29,8 +29,6 @@ export interface MessageShape {
 export interface BehaviourShape {
   /** Of names, kinds and their order. */
   readonly hash: number;
-  /** Whether its actors take their letters back. */
-  readonly returns: boolean;
   /** Undefined of an isolate-state behaviour. */
   readonly state: Pick<MessageShape, 'bytes' | 'refs'> | undefined;
   readonly messages: readonly MessageShape[];
@@ -54,7 +52,6 @@ function newShapeOf({ name, messages, code }: AnyBehaviour): BehaviourShape {
   const state = code.state && layoutFields(`state of ${name}`, code.state, ACTOR_HEAP_SIZE_MAX);
   return {
     hash: hashOf(JSON.stringify([code.state, messages])),
-    returns: code.returned !== undefined,
     state: state && { bytes: state.bytes, refs: refsOf(state) },
     messages: Object.entries(messages).map(([message, kind]) => {
       const request = isReply(kind) ? kind.request : kind;
@@ -91,8 +88,8 @@ function hashOf(text: string): number {
 }
 
 /** The shape in numbers of 16 bits. */
-export function packShape({ hash, returns, state, messages }: BehaviourShape): Uint8Array {
-  const numbers = [hash >>> 16, hash & 0xffff, returns ? 1 : 0, state === undefined ? 0 : 1];
+export function packShape({ hash, state, messages }: BehaviourShape): Uint8Array {
+  const numbers = [hash >>> 16, hash & 0xffff, state === undefined ? 0 : 1];
   if (state !== undefined) numbers.push(state.bytes / 4, state.refs.length, ...state.refs);
   numbers.push(messages.length);
   for (const { isValue: value, hasBuffer, bytes, refs, result } of messages) {
@@ -116,7 +113,6 @@ export function unpackShape(bytes: Uint8Array): BehaviourShape | undefined {
     return [...refs];
   };
   const hash = next() * 2 ** 16 + next();
-  const returns = next() === 1;
   const state = next() === 1 ? { bytes: next() * 4, refs: list() } : undefined;
   const count = next();
   if (!(count * 3 <= numbers.length)) return undefined;
@@ -127,5 +123,5 @@ export function unpackShape(bytes: Uint8Array): BehaviourShape | undefined {
     const hasBuffer = (kind & 3) === 2;
     return { isValue: (kind & 1) === 1, hasBuffer, bytes: size, refs: list(), result };
   });
-  return at === numbers.length ? { hash, returns, state, messages } : undefined;
+  return at === numbers.length ? { hash, state, messages } : undefined;
 }

@@ -117,9 +117,10 @@ export class ActorRefObject implements ActorRef {
   as<B extends AnyBehaviour>(behaviour: B): ActorRef<B> {
     // Of one that has ended nothing is known, and every call says that it has.
     if (this.behaviourIndex >= 0 && !this.home.isBehaviour(this.behaviourIndex, behaviour)) {
+      const what = this.behaviour === behaviour.name ? 'this version of ' : '';
       throw new ActorsError(
         'ACTORS_DEFINITION_INVALID',
-        `${this.behaviour}#${indexOfId(this.low)} does not behave as ${behaviour.name}`,
+        `${this.behaviour}#${indexOfId(this.low)} does not behave as ${what}${behaviour.name}`,
       );
     }
     // A ref that was looked up without a behaviour may be the first of it on this thread.

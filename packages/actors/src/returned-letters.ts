@@ -22,7 +22,9 @@ import { CAUSES } from './dead-letters.js';
 import { ActorsError } from './errors.js';
 import { isThenable } from './generated/dispatch.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
-import { BY_REFERENCE, HOLDS_REFS, payloadKind, Phase, RETURNED_MESSAGE } from './phases.js';
+import {
+  BY_REFERENCE, CONTROL_THREAD, HOLDS_REFS, payloadKind, Phase, RETURNED_MESSAGE,
+} from './phases.js';
 import type { Program } from './program.js';
 import { ActorRefObject } from './ref-object.js';
 import { nextId } from './spawn.js';
@@ -126,7 +128,15 @@ export function isReturnable(thread: ActorThread, slot: number): boolean {
   const block = thread.blockOf(low);
   // A stale answer is as good: the letter is refused as a message would be (MAILBOX-4).
   const isAlive = words[block + ID_LOW] === low && words[block + ID_HIGH] === high;
-  return isAlive && thread.directory.returns(words[block + BEHAVIOUR]);
+  return isAlive && takesLetters(thread, low);
+}
+
+/** Of a living sender. One of another node is named in its messages only if it does (LETTER-1). */
+export function takesLetters(thread: ActorThread, low: number): boolean {
+  const { words, directory } = thread;
+  const block = thread.blockOf(low);
+  return directory.returns(words[block + BEHAVIOUR]) ||
+    Atomics.load(words, block + OWNER) === CONTROL_THREAD;
 }
 
 /** The behaviour of a message's receiver; −1 if its block is, or may be, another's by now. */

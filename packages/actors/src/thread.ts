@@ -163,7 +163,7 @@ export class ActorThread implements ProgramScope, RefHome {
   /** The program of a behaviour object, compiled on first use. */
   programFor(behaviour: AnyBehaviour): number {
     const index = this.directory.indexOf(behaviour);
-    this.programs[index] ??= this.compile(behaviour);
+    this.programs[index] ??= this.compile(index, behaviour);
     return index;
   }
 
@@ -174,14 +174,15 @@ export class ActorThread implements ProgramScope, RefHome {
     const { directory } = this;
     try {
       const exported = await importBehaviour(directory.at(index), directory.shapeAt(index));
-      return (this.programs[index] ??= this.compile(exported));
+      return (this.programs[index] ??= this.compile(index, exported));
     } catch (error) {
       this.importFailures.set(index, textOf(error));
       throw error;
     }
   }
 
-  protected compile(behaviour: AnyBehaviour): Program {
+  protected compile(index: number, behaviour: AnyBehaviour): Program {
+    this.directory.declare(index, behaviour);
     return compileProgram(behaviour, this);
   }
 
@@ -337,10 +338,8 @@ export class ActorThread implements ProgramScope, RefHome {
     return behaviour < 0 ? 'an ended actor' : this.directory.at(behaviour).name;
   }
 
-  isBehaviour(behaviour: number, { module, name }: AnyBehaviour): boolean {
-    if (behaviour < 0) return false;
-    const known = this.directory.at(behaviour);
-    return known.module === module && known.name === name;
+  isBehaviour(behaviour: number, candidate: AnyBehaviour): boolean {
+    return behaviour === this.directory.indexOf(candidate);
   }
 
   /** The actor for people: behaviour and index. */

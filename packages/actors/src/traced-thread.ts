@@ -70,12 +70,12 @@ export class TracedThread extends ActorThread {
     this.trace.exited(this.#actor(low, high), reason, text);
   }
 
-  protected override compile(behaviour: AnyBehaviour): Program {
+  protected override compile(index: number, behaviour: AnyBehaviour): Program {
     const code = keepingSender(behaviour.code, this.mail.stamp);
     const receive = Object.fromEntries(
       Object.entries(code.receive).map(([name, handler]) => [name, this.#traced(handler)]),
     );
-    const program = super.compile({ ...behaviour, code: { ...code, receive } });
+    const program = super.compile(index, { ...behaviour, code: { ...code, receive } });
     const messages = program.messages.map((message) =>
       ({ ...message, ...stepwiseSenders(this, message.open) }));
     return { ...program, behaviour, code, messages, ...targetsOf(messages, behaviour, this) };

@@ -105,3 +105,17 @@ test.for([
   const { deadLetters, slots } = systemStats(system.main);
   expect([deadLetters.waiting, slots.used]).toEqual([1, 0]);
 });
+
+test('a message that comes back with a sender of no behaviour makes no stand-in', async () => {
+  const node = near();
+  const { link, system } = node;
+  (await standIn(node, 7)).tell.add({ by: 1 });
+  await system.settle();
+  const { used } = systemStats(system.main).actors;
+  const told = link.last(FrameKind.tell);
+  for (const number of [100, 2 ** 30])
+    link.receive(FrameKind.bounce, { ...told, number, fromLow: 9, fromHigh: told.high });
+  await system.settle();
+  const { actors, deadLetters } = systemStats(system.main);
+  expect([actors.used, deadLetters.waiting]).toEqual([used, 2]);
+});

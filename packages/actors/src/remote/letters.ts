@@ -15,7 +15,7 @@ import { ActorsError } from '../errors.js';
 import { MessageSlot } from '../layouts.js';
 import { BY_REFERENCE, HOLDS_REFS, RETURNED_MESSAGE, SERIES, TIMER_MESSAGE } from '../phases.js';
 import { refuseRequest } from '../reply.js';
-import { causeBits, postLetter, WITHOUT_PAYLOAD } from '../returned-letters.js';
+import { causeBits, postLetter, takesLetters, WITHOUT_PAYLOAD } from '../returned-letters.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Attachments } from './attachments.js';
@@ -80,12 +80,12 @@ export class Letters {
 
   /** What a frame says of the sender of the message at word `at` (LETTER-1). */
   senderOf(peer: Peer, at: number): FrameSender {
-    const { words, directory } = this.#thread;
+    const { words } = this.#thread;
     const low = words[at + FROM_LOW];
     const high = words[at + FROM_HIGH];
     if (low === 0) return UNNAMED;
     const behaviour = this.#thread.behaviourOf(low, high);
-    if (behaviour < 0 || !directory.returns(behaviour)) return UNNAMED;
+    if (behaviour < 0 || !takesLetters(this.#thread, low)) return UNNAMED;
     const from = this.#border.actorOf(low, high);
     const number = 1 + this.#border.tell(peer, behaviour);
     return { fromLow: from.low, fromHigh: from.high, number };
@@ -167,7 +167,7 @@ export class Letters {
 
   /** Of a frame of this node's: an actor here, or the stand-in of one whose mail was passed on. */
   #senderIn({ number, fromLow: low, fromHigh: high }: Frame): IdWords {
-    if (number === 0 || !this.#thread.directory.returns(number - 1)) return NOBODY;
+    if (!this.#thread.directory.has(number - 1)) return NOBODY;
     return ifRoom(() => this.#border.enterRef(undefined, { low, high }, number - 1)) ?? NOBODY;
   }
 

@@ -19,6 +19,7 @@ import type { Placement } from '../worker-threads.js';
 import type { Border, Carried } from './border.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
+import { otherBehaviour } from './other-behaviour.js';
 import type { Peer, StandIn } from './peer.js';
 import type { ActorRequest } from './request.js';
 import type { Shapes } from './shapes.js';
@@ -172,7 +173,11 @@ export class Requests {
     const ref = thread.names.whereis(text);
     if (ref === undefined) return undefined;
     const { low, high } = ref as ActorRefObject;
-    return thread.behaviourOf(low, high) === behaviour ? { low, high } : undefined;
+    const found = thread.behaviourOf(low, high);
+    if (found === behaviour) return { low, high };
+    if (found < 0) return undefined;
+    const what = otherBehaviour(thread, found, behaviour);
+    throw new ActorsError('ACTORS_BEHAVIOUR_UNKNOWN', `the actor of the name behaves as ${what}`);
   }
 
   #miss(peer: Peer, { number }: Frame, reason: ExitReason, text: string): void {

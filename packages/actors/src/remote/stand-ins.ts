@@ -149,12 +149,13 @@ export class StandIns {
     relations.telling.dropNews(relations.records.head(index), standIn);
   }
 
-  /** Refuses the mail that waits in one without an actor (STAND-IN-5). */
+  /** Refuses the mail that waits in one without an actor, and drops exit signals (STAND-IN-5). */
   refuseMail(standIn: StandIn, why: string): void {
     const thread = this.#thread;
     const { mail } = thread;
     const block = thread.blockOf(standIn.index);
     const text = `cannot be reached on node ${standIn.peer.id}: ${why}`;
+    standIn.exits = 0;
     mail.refill(block);
     for (let slot = mail.take(block); slot !== 0; slot = mail.take(block)) {
       if (isReturnable(thread, slot)) setHandedOut(thread, standIn.low, true);

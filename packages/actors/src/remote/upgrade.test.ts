@@ -1,6 +1,7 @@
-/** References across a rolling upgrade that changes messages (STAND-IN-5), on stepped nodes. */
+/** References across a rolling upgrade (STAND-IN-5), on stepped nodes. */
 import { describe, expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import { shapeOf } from '../behaviour-shape.js';
 import type { ActorRef } from '../contract/ref.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { ref, reply, u32, value } from '../kinds.js';
@@ -9,11 +10,14 @@ import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedSystem } from '../testing/stepped.js';
 
+/** An amount at which a till ends. */
+const CLOSING = 9_999;
+
 export const Till = actor(import.meta.url, 'Till', {
   init: (_self, _key: string) => [] as number[],
   messages: { add: { n: u32 }, all: reply(value<readonly number[]>()) },
   receive: {
-    add: ({ state }, { n }) => void state.push(n),
+    add: (self, { n }) => (n === CLOSING ? self.stop() : void self.state.push(n)),
     all: ({ state }, message) => message.reply(state),
   },
 });
@@ -107,6 +111,20 @@ describe.each(Object.entries(PROGRAMS))('the reference to a %s', (_kind, program
     expect(await settled(nodes, buyer.ask.news())).toEqual(['add notDelivered']);
   });
 
+  test('keeps no exit signal for the actor of its own version', async () => {
+    const { nodes, a, till, upgrade } = await mixed();
+    await expect(moved(nodes, till.ask.all())).rejects.toEqual(REFUSED);
+    a.exit(till, 'killed');
+    await nodes.settle();
+    await upgrade();
+    expect([await moved(nodes, till.ask.all()), till.incarnation]).toEqual([[], 1]);
+  });
+
+  test('is not taken for one of the other version', async () => {
+    const { till } = await mixed();
+    expect(() => till.as(OldTill)).toThrow('does not behave as this version of Till');
+  });
+
   test('has room again, for who waits for that', async () => {
     const { nodes, a, till } = await mixed();
     const { room } = till;
@@ -183,4 +201,58 @@ test('WHEREABOUTS-5: a reference of the right version finds the actor beside it'
   const till = a.actorInCluster('till', Till);
   await nodes.settle();
   expect(till.running).toBe(true);
+});
+
+test('who looks for an actor of another version on its node is told that', async () => {
+  const nodes = cluster('a', 'b');
+  const b = nodes.system('b');
+  b.main.names.register('till', b.spawn(0, OldTill, ''));
+  await expect(settled(nodes, nodes.system('a').actorOn('b', 'till', Till).ask.all()))
+    .rejects.toThrow('behaviourUnknown: the actor of the name behaves as another version of Till');
+});
+
+describe('DIRECTORY-4: a version that adds `returned` and no message', () => {
+  const OldBuyer = actor(import.meta.url, 'Buyer', {
+    init: () => undefined,
+    messages: Buyer.messages,
+    receive: { pay: () => undefined, news: (_self, message) => message.reply([]) },
+  });
+
+  /** Node a has the new version, but had heard of the old one before; b has the old one. */
+  function mixed() {
+    const nodes = steppedCluster(['a', 'b', 'c'], { behaviours: [Till], workers: 1 });
+    const [a, b] = [nodes.system('a'), nodes.system('b')];
+    a.main.directory.indexOfVersion(OldBuyer, shapeOf(OldBuyer));
+    for (const thread of [b.main, b.workers[0]?.thread]) thread?.programFor(OldBuyer);
+    for (const thread of [a.main, a.workers[0]?.thread]) thread?.programFor(Buyer);
+    return { nodes, a, b };
+  }
+
+  test.each(['a', 'b'])('gets its letters back from node %s', async (node) => {
+    const { nodes, a } = mixed();
+    const till = a.spawnOn(node, Till, '');
+    const buyer = a.spawn(0, Buyer);
+    await nodes.settle();
+    buyer.tell.pay({ till, n: CLOSING });
+    buyer.tell.pay({ till, n: 1 });
+    await nodes.settle();
+    expect(await settled(nodes, buyer.ask.news())).toContain('add waiting');
+  });
+
+  test('gets them back through a node of the old version', async () => {
+    const { nodes, a, b } = mixed();
+    const closed = nodes.system('c').spawn(0, Till, '');
+    nodes.system('c').main.names.register('till', closed);
+    b.main.names.register('till', b.actorOn('c', 'till', Till));
+    const till = a.actorOn('b', 'till', Till);
+    const buyer = a.spawn(0, Buyer);
+    await nodes.settle();
+    closed.tell.add({ n: CLOSING });
+    nodes.change('c', 'suspect'); // so b hears of that end only after it has passed the mail on
+    buyer.tell.pay({ till, n: 1 });
+    await nodes.settle();
+    nodes.change('c', 'alive');
+    await nodes.settle();
+    expect(await settled(nodes, buyer.ask.news())).toContain('add waiting');
+  });
 });

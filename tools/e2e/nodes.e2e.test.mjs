@@ -75,7 +75,7 @@ test('what is wrong with a line is one sentence', LONG, async () => {
     [['--id', 'a', '--listen=7420'], 'listen is 7420, it must begin with one of tcp:, unix:, ws:'],
     [['--id', 'a', '--found', '--listen=tcp://x'], 'tcp://x'],
     [['broken.json', '--id', 'a'], 'broken.json cannot be loaded'],
-    [['word', '--id', 'a'], 'word cannot be loaded: it is missing or no script'],
+    [['word', '--id', 'a'], 'word cannot be loaded: it has a ReferenceError, and may be no script'],
     [[GUESTBOOK, '--id', 'a', '--listen', listen],
       'exports no function start(system, id)'],
   ]) {

@@ -55,6 +55,7 @@ const FAILURES: readonly ActorsErrorCode[] = [
   'ACTORS_ASK_TIMEOUT',
   'ACTORS_ACTORS_EXHAUSTED',
   'ACTORS_HEAP_EXHAUSTED',
+  'ACTORS_SYSTEM_STOPPED',
 ];
 
 /** What is behind `reply` of a message that is asked. */

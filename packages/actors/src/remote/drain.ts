@@ -5,8 +5,9 @@
  *   the time of an ask has passed. What is sent meanwhile does not put that off, unless it leaves
  *   no pause at all.
  * DRAIN-2: a node that stops waits for no suspect one: it needs the time to hand over its vote.
- * DRAIN-3: its link has acknowledged what waited at its actors, so nobody else can return that. It
- *   goes when the senders have it back, also what came meanwhile; within the same limits.
+ * DRAIN-3: its link has acknowledged what waited at its actors and stand-ins, so nobody else can
+ *   return that. It goes when the senders have it back, also what came meanwhile; within the same
+ *   limits.
  */
 import type { ActorThread } from '../thread.js';
 import type { Peer } from './peer.js';

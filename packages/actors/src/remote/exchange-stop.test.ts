@@ -1,13 +1,17 @@
 /** The stop of a node whose worker does nothing, and to which the test plays another. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { ActorRef } from '../contract/ref.js';
-import { far, Link, Total } from '../fixtures/near-node.js';
+import { far, fillHeap, Link, Total } from '../fixtures/near-node.js';
 import { CONTROL_THREAD } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
+import { drainInbox, failedOutcome } from '../reply.js';
 import { SteppedControl } from '../testing/stepped-control.js';
 import { steppedSystem } from '../testing/stepped.js';
 import { ActorThread } from '../thread.js';
 import { FrameKind } from './frame.js';
+
+const [GET, NOTE] = [1, 2];
+const idOf = (actor: ActorRef) => ({ low: (actor as ActorRefObject).low, high: 1 << 16 });
 
 function scene() {
   const system = steppedSystem({ behaviours: [Total], workers: 1 });
@@ -89,6 +93,41 @@ test('DRAIN-3: mail that is paused holds up a leave, and no stop', async () => {
   // A leave under way has 3 s of a stop.
   await pass(3_100);
   expect([hasLeft, closes]).toEqual([false, [0]]);
+});
+
+test.for(['not found', 'paused'])('DRAIN-3: asks fail whose actor is %s', async (state) => {
+  const { system, link, control, pass } = scene();
+  const total = system.spawnOn('far', Total);
+  await pass(5);
+  if (state === 'paused') {
+    link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+    link.receive(FrameKind.pause, far(7));
+  }
+  link.receive(FrameKind.ask, { ...idOf(total), detail: GET, fromLow: 900 });
+  const own = total.ask.get().catch((error: unknown) => error);
+  await pass(5);
+  control.post({ kind: 'stop' });
+  await pass(100);
+  expect(link.last(FrameKind.reply).payload[0]).toBe(failedOutcome('ACTORS_UNREACHABLE', '')[1][0]);
+  drainInbox(system.main);
+  expect(await own).toMatchObject({ code: 'ACTORS_SYSTEM_STOPPED' });
+});
+
+test('DRAIN-1: mail that waits for room in a stand-in holds up a leave', async () => {
+  const { system, link, control, pass } = scene();
+  const total = system.spawnOn('far', Total);
+  await pass(5);
+  link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+  const blocks = fillHeap(system);
+  const note = system.main.codec.encode('x'.repeat(5_000));
+  link.receive(FrameKind.tell, { ...idOf(total), detail: NOTE, payload: note });
+  const left = vi.spyOn(link, 'leave');
+  void control.leave();
+  await pass(100);
+  expect(left).not.toHaveBeenCalled();
+  for (const block of blocks) system.main.heap.free(block);
+  await pass(100);
+  expect([left.mock.calls.length, link.last(FrameKind.tell).low]).toEqual([1, 7]);
 });
 
 test('DRAIN-3: mail behind a full link, where letters may be, holds up a stop', async () => {

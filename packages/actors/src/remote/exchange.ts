@@ -22,8 +22,8 @@ import { Border } from './border.js';
 import { Cargo } from './cargo.js';
 import { ClusterActors } from './cluster-actors.js';
 import { shipCorked } from './cork.js';
+import { Departure } from './departure.js';
 import { Destinations } from './destinations.js';
-import { drain, drainReturns } from './drain.js';
 import type { ExchangeParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import { HandOns } from './hand-ons.js';
@@ -80,8 +80,7 @@ export class Exchange {
   readonly #looks: Looks;
   readonly #stalls: Stalls;
   readonly #waitingAsks: WaitingAsks;
-  /** The node has left, or was removed. */
-  #isOut = false;
+  readonly #departure: Departure;
 
   constructor(parts: ExchangeParts) {
     const { thread, seat, blocks } = parts;
@@ -125,6 +124,8 @@ export class Exchange {
       missed: (standIn, text) => this.#end(standIn, missing('noActor', text)),
     });
     const clusterActors = (this.clusterActors = this.#makeClusterActors());
+    this.#departure = new Departure(
+      { thread, seat, peers, standIns, ready, outgoing, incoming, handOns, clusterActors });
     this.#reception = new Reception({
       ...parts, ...lives, peers, border, standIns, attachments, letters, outgoing, incoming,
       watches, bonds, tethers, handOns, requests, clusterActors,
@@ -133,7 +134,7 @@ export class Exchange {
     seat.take({
       changed: (neighbour) => this.#changed(neighbour),
       ended: (reason) => {
-        this.#isOut = true;
+        this.#departure.isOut = true;
         parts.fail(`the system is in its cluster no more: ${reason}`);
       },
       receive: (from, frames, attachment) => this.#receive(from, { frames, attachment }),
@@ -241,20 +242,7 @@ export class Exchange {
 
   /** @throws what the seat throws if nobody can decide it */
   leave(): Promise<void> {
-    // The first before the second: a worker may return the last mail in between.
-    const hasMail = (): boolean => this.clusterActors.once.hasLastMail ||
-      this.#hasMail() || this.#outgoing.held.awaitsActor ||
-      this.#standIns.awaitWithMail || this.#handOns.areOpen;
-    return this.clusterActors.leave(async () => {
-      await drain(this.#thread, this.#peers, hasMail, () => this.clusterActors.isStopping);
-      await this.#parts.seat.leave();
-      this.#isOut = true;
-    });
-  }
-
-  /** True while some waits here that is to be sent or returned to another node. */
-  #hasMail(): boolean {
-    return this.#ready.waits || this.#outgoing.hasMail || this.#incoming.hasDead;
+    return this.#departure.leave();
   }
 
   /** Before the workers end: what they would not handle any more goes back (DRAIN-3). */
@@ -264,8 +252,7 @@ export class Exchange {
 
   /** After the workers have ended. */
   async close(): Promise<void> {
-    await this.clusterActors.close();
-    await drainReturns(this.#thread, this.#peers, () => this.#hasMail(), () => this.#isOut);
+    await this.#departure.stop();
     this.#looks.close();
     await this.#parts.seat.close();
     this.#outgoing.asks.close();

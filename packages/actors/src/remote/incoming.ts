@@ -108,8 +108,12 @@ export class IncomingMail {
 
   /** True while some of them are for an actor that has ended: `retry` returns those. */
   get hasDead(): boolean {
-    return [...this.#queues.values()]
-      .some(({ own }) => this.#isClosed || !this.#thread.isAlive(own.low, own.high));
+    return this.waitsFor(({ low, high }) => this.#isClosed || !this.#thread.isAlive(low, high));
+  }
+
+  /** True while some of them are for such an actor. */
+  waitsFor(suits: (own: IdWords) => boolean): boolean {
+    return [...this.#queues.values()].some(({ own }) => suits(own));
   }
 
   /** From now on all mail goes back, and its nodes are told to keep the rest. */

@@ -60,6 +60,12 @@ export class StandIns {
       standIn.actor === undefined && standIn.peer.state === 'alive' && this.hasMail(standIn));
   }
 
+  /** Those whose mail waits for an actor, or for room at it. */
+  get stuck(): readonly StandIn[] {
+    return [...this.#byIndex.values()].filter((standIn) => this.hasMail(standIn) &&
+      (standIn.actor === undefined || standIn.isPaused || standIn.isMoving));
+  }
+
   hasMail({ index }: StandIn): boolean {
     return this.#thread.mail.hasMail(this.#thread.blockOf(index));
   }
@@ -152,15 +158,20 @@ export class StandIns {
   /** Refuses the mail that waits in one without an actor, and drops exit signals (STAND-IN-5). */
   refuseMail(standIn: StandIn, why: string): void {
     const thread = this.#thread;
-    const { mail } = thread;
-    const block = thread.blockOf(standIn.index);
     const text = `cannot be reached on node ${standIn.peer.id}: ${why}`;
     standIn.exits = 0;
-    mail.refill(block);
-    for (let slot = mail.take(block); slot !== 0; slot = mail.take(block)) {
+    this.takeMail(standIn, (slot) => {
       if (isReturnable(thread, slot)) setHandedOut(thread, standIn.low, true);
       refuseRequest(thread, slot, 'ACTORS_BEHAVIOUR_UNKNOWN', text, 'notDelivered');
-    }
+    });
+  }
+
+  /** Empties its mailbox. @param take owns the slot */
+  takeMail(standIn: StandIn, take: (slot: number) => void): void {
+    const { mail } = this.#thread;
+    const block = this.#thread.blockOf(standIn.index);
+    mail.refill(block);
+    for (let slot = mail.take(block); slot !== 0; slot = mail.take(block)) take(slot);
     mail.returnCredits(block);
     this.callWaiter(standIn);
   }

@@ -174,6 +174,20 @@ test('a node of the old version is refused when its singleton has moved to the n
   await expect(moved(nodes, old.ask.all())).rejects.toEqual(REFUSED);
 });
 
+test('an exit signal is dropped also if the node of the other version is silent', async () => {
+  const nodes = cluster('a', 'b');
+  const a = nodes.system('a');
+  nodes.system('b').singleton('till', OldTill, '');
+  await pass(nodes, MOVE_MS, 10);
+  const till = a.singleton('till', Till, '');
+  await nodes.settle();
+  nodes.change('b', 'suspect');
+  a.exit(till, 'killed');
+  await nodes.settle();
+  nodes.change('b', 'gone');
+  expect([await moved(nodes, till.ask.all()), till.incarnation]).toEqual([[], 1]);
+});
+
 test('WHEREABOUTS-5: mail waits when the actor of the other version has ended', async () => {
   const nodes = cluster('a', 'b');
   const [a, b] = [nodes.system('a'), nodes.system('b')];

@@ -156,12 +156,15 @@ export class Whereabouts {
     else this.#seek(known.latest.peer, name, 0);
   }
 
-  /** There may be mail in a stand-in without an actor (WHEREABOUTS-5). */
+  /** There may be mail or signals for a stand-in without an actor (WHEREABOUTS-5). */
   look(standIn: StandIn): void {
     const name = this.#byStandIn.get(standIn);
     if (name === undefined) return;
     const latest = this.#followed.get(name)?.latest;
-    if (latest?.hasEnded === false) this.#seek(latest.peer, name, 0);
+    if (latest?.hasEnded !== false) return;
+    // Now, for its node may never answer.
+    if (latest.behaviour !== standIn.behaviour) standIn.exits = 0;
+    this.#seek(latest.peer, name, 0);
   }
 
   /** What a stand-in follows, if it does. */

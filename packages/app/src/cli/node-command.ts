@@ -15,16 +15,21 @@ import type { Terminal } from './terminal.js';
 
 /** CLUSTER-C5. */
 const TOO_FEW = 'it takes three nodes to survive the loss of any one';
-const SCRIPT = /\.[cm]?[jt]s$/;
 
 /** What a node's script exports. */
 type Start = (system: ActorSystem, id: string) => unknown;
 
+/** These two errors quote the source, which may be the secret's file without its flag. */
+function failureOf(script: string, cause: unknown): string {
+  const quotes = cause instanceof ReferenceError || cause instanceof SyntaxError;
+  const isScript = /\.[cm]?[jt]s$/.test(script);
+  return quotes && !isScript ? `it has a ${cause.name}, and may be no script` : textOf(cause);
+}
+
 async function startOf(script: string): Promise<Start> {
   const { start } = await import(pathToFileURL(script).href).catch((cause: unknown) => {
-    // It may be the secret's file without its flag, and an error of JavaScript quotes the source.
-    if (!SCRIPT.test(script)) throw usage(`${script} cannot be loaded: it is missing or no script`);
-    throw new AppError('APP_USAGE', `${script} cannot be loaded: ${textOf(cause)}`, { cause });
+    const text = `${script} cannot be loaded: ${failureOf(script, cause)}`;
+    throw new AppError('APP_USAGE', text, { cause });
   }) as { readonly start?: unknown };
   if (typeof start === 'function') return start as Start;
   throw new AppError('APP_USAGE', `${script} exports no function start(system, id)`);

@@ -1,13 +1,14 @@
 /** Two systems with threads, and sockets between them. */
 import { child, createActorSystem, supervisor } from '@ganglion/actors';
 import type { ActorSystem } from '@ganglion/actors';
+import { killWorker } from '@ganglion/actors/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freeAddress } from './fixtures/free-address.js';
 
 type Fixtures = typeof import('./fixtures/clustered.js');
 
 // Worker threads load compiled modules, so the fixtures come from dist.
-const { local, Reader, Sum, Writer } = (await import(
+const { Author, Journal, local, Reader, Sum, Writer } = (await import(
   new URL('../dist/fixtures/clustered.js', import.meta.url).href
 )) as Fixtures;
 
@@ -111,4 +112,20 @@ test('DRAIN-3: a node that stops returns all that waits for its actors', async (
   const settled = async (): Promise<number> => await sum.ask.get() + await writer.ask.returned();
   await expect.poll(settled, { timeout: 10_000 }).toBe(readers.length * count);
   expect(await writer.ask.returned()).toBeGreaterThan(0);
+});
+
+test('PLACE-4: the successor of a worker sends to a key through the same place', async () => {
+  const system = await join('g', undefined, await freeAddress());
+  const author = system.spawn(Author);
+  const used: number[] = [];
+  for (let n = 0; n < 3; n++) {
+    await author.ask.write({ n }, { timeoutMs: 20_000 });
+    used.push(system.stats().actors.used);
+    const lost = system.stats().workers[0]?.deaths;
+    killWorker(system, 0);
+    await expect.poll(() => system.stats().workers[0]?.deaths, { timeout: 20_000 }).not.toBe(lost);
+  }
+  expect(used).toEqual([2, 2, 2]);
+  const journal = system.sharded('journals', Journal).of('one');
+  await expect.poll(() => journal.ask.all(), { timeout: 20_000 }).toEqual([0, 1, 2]);
 });

@@ -6,11 +6,19 @@ import { isOver } from './end-of-all.js';
 import { ActorsError, requireOptions } from './errors.js';
 import { KEY_BYTES_MAX } from './limits.js';
 import { nameKey } from './names-key.js';
+import type { LeftPlace } from './protocol.js';
 import { KeyPlaces } from './remote/key-places.js';
 import type { KeyPlace } from './remote/key-places.js';
 import { keyRefMaker } from './remote/key-ref.js';
 import { requestActor, requireCluster } from './remote/request.js';
 import type { ActorThread } from './thread.js';
+
+const inherited = new WeakMap<ActorThread, readonly LeftPlace[]>();
+
+/** Before a worker's successor runs any actor (PLACE-4). */
+export function inheritKeyPlaces(thread: ActorThread, places: readonly LeftPlace[]): void {
+  inherited.set(thread, places);
+}
 
 class ShardedActors {
   readonly name: string;
@@ -28,6 +36,11 @@ class ShardedActors {
       return requestActor(thread, behaviour, { sharded: name, key });
     });
     this.#refAt = keyRefMaker(thread, this.#places, behaviour);
+    const index = thread.programFor(behaviour);
+    for (const { type, key, low, high } of inherited.get(thread) ?? []) {
+      if (type === name && thread.behaviourOf(low, high) === index)
+        this.#places.inherit(key, thread.makeRef(low, high));
+    }
   }
 
   of(key: string): ActorRef {

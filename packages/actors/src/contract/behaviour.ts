@@ -80,6 +80,7 @@ export interface Self<S, M> extends NameRegistry, Relating, SupervisorCaller, Ti
   /**
    * References to sharded actors, as of the system; this node hosts none because of it. The `ref`
    * of a sharded actor itself ends with this start of it; that of its key does not.
+   * An actor that has called this stays on its worker, so that its mail to a key keeps its order.
    */
   sharded<B extends KeyedBehaviour>(name: string, behaviour: B): Sharded<B>;
   /**

@@ -81,6 +81,7 @@ function staged(seed = 0) {
     onRequest: () => undefined,
     onOwnInDoubt: () => undefined,
     onOwnDoubt: () => true,
+    keyPlacesOf: () => [],
     onMainInDoubt: () => undefined,
     onLost: (_, text) => lost.push(text),
   });

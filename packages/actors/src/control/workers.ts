@@ -72,6 +72,8 @@ export interface WorkersParts {
   readonly onOwnInDoubt: (reply: ReplyInDoubt) => void;
   /** A dead worker was sending to an actor of the control thread. False if the doubt stays. */
   readonly onOwnDoubt: (doubt: Doubt) => boolean;
+  /** Of a thread that has died, by its index. */
+  readonly keyPlacesOf: (dead: number) => WorkerData['keyPlaces'];
   /** A worker has died and gets no successor. */
   readonly onLost: (worker: number, text: string) => void;
 }
@@ -159,6 +161,7 @@ export class Workers {
       cpu: data.cpus[worker] ?? worker % threads.cpuCount,
       death: death && { reason: death.reason, text: death.text },
       doubts: [...this.#unsettled],
+      keyPlaces: death ? this.#parts.keyPlacesOf(workerThread(worker, this.#count)) : [],
     };
     const options = {
       name: `ganglion worker ${worker}`,

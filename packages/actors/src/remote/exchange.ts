@@ -12,7 +12,7 @@ import type { Neighbour } from '../contract/cluster.js';
 import { settleDoubt } from '../doubt.js';
 import { ActorBlock } from '../layouts.js';
 import { EXITS, RELATED, Signal } from '../phases.js';
-import type { Doubt, ReplyInDoubt } from '../protocol.js';
+import type { Doubt, LeftPlace, ReplyInDoubt } from '../protocol.js';
 import { isUnsent } from '../reply-in-doubt.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
@@ -238,6 +238,13 @@ export class Exchange {
     const isSettled = settleDoubt(this.#thread, isSent ? { ...doubt, slot: 0 } : doubt);
     this.#look(doubt.actor);
     return isSettled;
+  }
+
+  /** For the successor of a worker's thread (PLACE-4). */
+  keyPlacesOf(dead: number): readonly LeftPlace[] {
+    this.#ready.catchUp();
+    this.#looks.request();
+    return this.clusterActors.routes.placesOf(dead);
   }
 
   /** @throws what the seat throws if nobody can decide it */

@@ -9,6 +9,8 @@
  *   nobody counts the copies.
  * PLACE-3: it stays while it stands for an actor, and for IDLE_MS after. Exits and monitors reach
  *   an actor through it, and letters of an actor that has ended come back through it.
+ * PLACE-4: so that one sender has one place for a key, an actor that uses keys stays on its worker,
+ *   and the successor of a worker has its places. What is kept is marked in shared memory for that.
  */
 import { indexOfId } from '../actor-id.js';
 import type { ActorRef } from '../contract/ref.js';
@@ -17,7 +19,7 @@ import { waitingFor } from '../mail-account.js';
 import { Signal } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import type { ActorThread } from '../thread.js';
-import { isHandedOut, unboundMs } from './stand-in-marks.js';
+import { isHandedOut, setHandedOut, unboundMs } from './stand-in-marks.js';
 
 /** So old, and without an actor for so long, a place may go. */
 export const IDLE_MS = 20_000;
@@ -61,12 +63,27 @@ export class KeyPlaces implements SendCount {
     return this.find(key) ?? this.#make(key);
   }
 
+  /** Takes over one of a thread that has died (PLACE-4). */
+  inherit(key: string, standIn: ActorRefObject): void {
+    this.#add(key, standIn, -Infinity);
+  }
+
+  /** See PLACE-2. */
+  keep(place: KeyPlace): void {
+    if (place.state === 'kept') return;
+    place.state = 'kept';
+    if (place.standIn.alive) setHandedOut(this.#thread, place.standIn.low, true);
+  }
+
   #make(key: string): KeyPlace {
     const madeMs = this.#thread.coarseMs || this.#thread.clock.monotonicMs();
     // First, so that a node without room has some again soon.
     const looks = this.sends > 0 ? 0 : Math.min(LOOKS, this.#loose.length);
     for (let look = 0; look < looks; look++) this.#look(madeMs);
-    const standIn = this.#request(key);
+    return this.#add(key, this.#request(key), madeMs);
+  }
+
+  #add(key: string, standIn: ActorRefObject, madeMs: number): KeyPlace {
     const place: KeyPlace = { key, standIn, madeMs, state: 'loose', ref: undefined };
     this.#byKey.set(key, place);
     this.#loose.push(place);

@@ -115,7 +115,7 @@ class KeyRef implements ActorRef, Keyed {
 
   private keep(): ActorRefObject {
     const standIn = this.use();
-    this.place.state = 'kept';
+    this.type.places.keep(this.place);
     return standIn;
   }
 

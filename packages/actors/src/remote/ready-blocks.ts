@@ -49,6 +49,13 @@ export class ReadyBlocks {
     }
   }
 
+  /** Looks at all that wait now, however many: once for a worker's death. */
+  catchUp(): void {
+    this.#take();
+    const all = [...this.#waiting];
+    for (const index of all) if (this.#waiting.has(index)) this.#lookAt(index);
+  }
+
   /** See READY-3. */
   tellLinks(): void {
     this.#take();

@@ -10,6 +10,7 @@ import type { ActorRefObject } from '../ref-object.js';
 import { imageOf, placeActor } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { ownNode } from './id.js';
+import { setHandedOut } from './stand-in-marks.js';
 
 /** What a stand-in asks of its node. */
 export interface ActorRequest {
@@ -25,6 +26,8 @@ export interface ActorRequest {
   readonly isSingleton: boolean;
   /** The type of a sharded actor, whose key `name` is; undefined for others. */
   readonly sharded: string | undefined;
+  /** Index of the thread that has made it. */
+  readonly maker: number;
   /** What it starts with, as in a `SpawnImage`. */
   readonly bytes: Uint8Array;
   /** Whether `bytes` is an encoded value that holds references. */
@@ -79,6 +82,7 @@ export function requestActor(
     follows,
     isSingleton: 'scope' in wanted && wanted.scope === 'singleton',
     sharded,
+    maker: thread.index,
     bytes: image?.bytes ?? NOTHING,
     holdsRefs: thread.refsEncoded !== before,
   };
@@ -86,7 +90,10 @@ export function requestActor(
   const { low, high } = placeActor(
     thread,
     { behaviour: thread.programFor(behaviour), stateBytes: 0, bytes },
-    { placement: { thread: CONTROL_THREAD, isPinned: true }, restartType: 0, parent: 0 },
+    {
+      placement: { thread: CONTROL_THREAD, isPinned: true }, restartType: 0, parent: 0,
+      beforeStart: (id) => setHandedOut(thread, id.low, false),
+    },
   );
   return thread.makeRef(low, high);
 }

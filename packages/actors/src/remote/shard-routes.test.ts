@@ -1,6 +1,8 @@
 /** Whom the reference to one key asks for its actor, and when. */
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, test } from 'vitest';
+import { ActorBlock } from '../layouts.js';
+import { Signal } from '../phases.js';
 import { epochFields } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Peer, StandIn } from './peer.js';
@@ -14,16 +16,15 @@ const [B, C] = ['b', 'c'].map((id): Partial<Peer> => ({ id, send: () => undefine
 const about = (epoch: number): Frame => ({
   ...epochFields(epoch), detail: shardOf('key'), payload: new TextEncoder().encode('rooms'),
 }) as Frame;
-const WANTED = { sharded: 'rooms', name: 'key' } as ActorRequest;
+const WANTED = { sharded: 'rooms', name: 'key', maker: 3 } as ActorRequest;
 
 /** The reference has mail, and has asked b, who holds the shard in epoch 2. */
 function scene() {
   const { clock, timers, run } = virtualTime();
   const asked: string[] = [];
+  const words = new Int32Array(ActorBlock.size / 4);
   const routes = new ShardRoutes({
-    thread: {
-      timers, words: new Int32Array(16), memory: { heapWordOf: () => 0 },
-    },
+    thread: { timers, words, blockOf: () => 0, memory: { heapWordOf: () => 0 } },
     standIns: { hasMail: () => true },
     end: () => asked.push('ended'),
     unbind: () => asked.push('unbound'),
@@ -39,7 +40,7 @@ function scene() {
     routes.lost(standIn, missing(reason, 'no'));
     return run(ms);
   };
-  return { routes, standIn, asked, refuse };
+  return { routes, standIn, asked, refuse, words };
 }
 
 test('a holder that is full is asked ever more seldom, another soon again', async () => {
@@ -88,4 +89,14 @@ test('SHARD-4: an actor that has ended for its module is one like any other', ()
   standIn.actor = { low: 7, high: 0 };
   expect(routes.lost(standIn, missing('behaviourUnknown', ''))).toBe(true);
   expect(asked).toEqual(['b 0', 'unbound']);
+});
+
+test('PLACE-4: a thread leaves its own places, and none that it has given back', () => {
+  const { routes, standIn, words } = scene();
+  expect([routes.placesOf(3), routes.placesOf(4)]).toEqual([[{ type: 'rooms', key: 'key' }], []]);
+  words[ActorBlock.word.signals] = Signal.end;
+  expect(routes.placesOf(3)).toEqual([]);
+  words.fill(0);
+  routes.givenBack(standIn);
+  expect(routes.placesOf(3)).toEqual([]);
 });

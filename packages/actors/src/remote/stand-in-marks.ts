@@ -1,12 +1,12 @@
 /**
- * What the control thread notes in a stand-in that has not ended, for the thread that may give it
- * back (key-places.ts).
+ * What is noted in a stand-in that has not ended, for the thread that may give it back
+ * (key-places.ts).
  */
 import { indexOfId } from '../actor-id.js';
 import { StandInHeap } from '../layouts.js';
 import type { ActorThread } from '../thread.js';
 
-/** Its id has gone to an actor: in a returned letter, or for a key that another node has sent. */
+/** Its id was read, is in a returned letter, or is for a key that another node has sent. */
 export function setHandedOut(thread: ActorThread, low: number, isOut: boolean): void {
   Atomics.store(thread.words, heapOf(thread, low) + StandInHeap.word.isHandedOut, Number(isOut));
 }

@@ -94,7 +94,6 @@ export class StandIns {
       actor: undefined, isPaused: false, isMoving: false, exits: 0, lastExit: 0,
     };
     this.#byIndex.set(index, standIn);
-    setHandedOut(this.#thread, low, false);
     setUnbound(this.#thread, low);
     return standIn;
   }

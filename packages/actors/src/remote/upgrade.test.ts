@@ -113,8 +113,7 @@ describe.each(Object.entries(PROGRAMS))('the reference to a %s', (_kind, program
 
   test('keeps no exit signal for the actor of its own version', async () => {
     const { nodes, a, till, upgrade } = await mixed();
-    await expect(moved(nodes, till.ask.all())).rejects.toEqual(REFUSED);
-    a.exit(till, 'killed');
+    a.exit(till, 'killed'); // before anything is known of that actor
     await nodes.settle();
     await upgrade();
     expect([await moved(nodes, till.ask.all()), till.incarnation]).toEqual([[], 1]);

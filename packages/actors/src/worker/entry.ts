@@ -12,6 +12,7 @@ import { Poller } from '../poller.js';
 import type { FromWorker, ToWorker, WorkerData } from '../protocol.js';
 import { settleInDoubt } from '../reply.js';
 import { schedulerComponents, schedulers } from '../scheduler.js';
+import { inheritKeyPlaces } from '../sharded.js';
 import { markWorkerThread } from '../thread-kind.js';
 import { threadFor, TracedThread } from '../traced-thread.js';
 import { tracers } from '../tracer.js';
@@ -60,6 +61,7 @@ const parts = {
   runQueue,
 };
 const thread = threadFor(parts, { tracer, worker }, (event) => post({ kind: 'event', event }));
+inheritKeyPlaces(thread, data.keyPlaces);
 const traced = thread instanceof TracedThread ? thread : undefined;
 const calls = new HandlerCalls(thread, worker, (requests) => post({ kind: 'requests', requests }));
 const scheduler = new Scheduler(

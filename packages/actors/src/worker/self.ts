@@ -105,7 +105,13 @@ export class ActorSelf implements NameRegistry, Relating {
   }
 
   sharded<B extends KeyedBehaviour>(name: string, behaviour: B): Sharded<B> {
-    return shardedOn(this.home.thread, name, behaviour);
+    const { thread } = this.home;
+    const actors = shardedOn(thread, name, behaviour);
+    const block = thread.blockOf(this.low);
+    const isHere = thread.isAlive(this.low, this.high) &&
+      thread.words[block + ActorBlock.word.owner] === thread.index;
+    if (isHere) thread.words[block + ActorBlock.plain.isPinned] = 1; // PLACE-4
+    return actors;
   }
 
   supervisor(path: string, behaviour?: AnyBehaviour): CalledSupervisor {

@@ -1,15 +1,18 @@
 /**
- * How many records a member's log has at least. A log that was cut looks like one whose end a crash
- * has torn; only another file can tell the two apart.
+ * How many records a member's log has at least. A log that was cut, or whose last batch is damaged,
+ * looks like one whose end a crash has torn; only another file can tell them apart.
  *
  * LOG-FLOOR-1: the floor is never above what is on stable storage. It is raised when the group's
  *   members change, before that is acknowledged, when a snapshot begins another log, and when the
- *   member stops. So a founder does not take itself for alone again. After a crash, a cut of what
- *   came since is not seen.
+ *   member stops. So a founder does not take itself for alone again.
+ * LOG-FLOOR-2: it follows all other records after FLOOR_LAG_MS, and nothing waits for that. After a
+ *   crash, only the loss of what came since is not seen (decision 0064).
  */
-import type { Storage } from '@ganglion/runtime/contract';
+import type { Storage, Timer, Timers } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import { sealCounts, unsealCounts } from '../sealed.js';
+
+export const FLOOR_LAG_MS = 1_000;
 
 /** A place in a member's logs, of which each snapshot begins another. */
 export interface LogPlace {
@@ -17,23 +20,60 @@ export interface LogPlace {
   readonly records: number;
 }
 
-/** @param name begins the names of the member's files */
-export function raiseFloor(storage: Storage, name: string, to: LogPlace): Promise<void> {
-  return storage.replace(`${name}/floor`, sealCounts(to.generation, to.records));
+export interface LogFloorParts {
+  readonly storage: Storage;
+  /** Begins the names of the member's files. */
+  readonly name: string;
+  readonly timers: Timers;
+  /** Resolves with where the log ends at the call, when that is on stable storage. */
+  readonly sync: () => Promise<LogPlace>;
 }
 
-/** @throws DistributionError DISTRIBUTION_LOG_CORRUPT if the log ends before its floor */
-export async function requireFloor(storage: Storage, name: string, end: LogPlace): Promise<void> {
-  const file = await storage.read(`${name}/floor`);
-  if (file === undefined) return;
-  const [generation, records] = unsealCounts(file);
-  if (generation === undefined || records === undefined) {
-    throw new DistributionError('DISTRIBUTION_LOG_CORRUPT',
-      `${name}/floor is not what a Raft node writes`);
+/** See the file's header. */
+export class LogFloor {
+  readonly #parts: LogFloorParts;
+  #raised: Promise<void> = Promise.resolve();
+  /** Until its raise begins: so no line of them forms before a slow disk. */
+  #timer: Timer | undefined;
+
+  constructor(parts: LogFloorParts) {
+    this.#parts = parts;
   }
-  const found = end.generation === generation ? end.records : 0;
-  if (end.generation > generation || found >= records) return;
-  throw new DistributionError('DISTRIBUTION_LOG_CORRUPT',
-    `${name}/log-${generation} has ${found} of the ${records} records that were synced, so this ` +
-    'member would forget what it promised: restore it, or join with an empty storage');
+
+  /** @throws DistributionError DISTRIBUTION_LOG_CORRUPT if the log ends before its floor */
+  async require(end: LogPlace): Promise<void> {
+    const { storage, name } = this.#parts;
+    const file = await storage.read(`${name}/floor`);
+    if (file === undefined) return;
+    const [generation, records] = unsealCounts(file);
+    if (generation === undefined || records === undefined) {
+      throw new DistributionError('DISTRIBUTION_LOG_CORRUPT',
+        `${name}/floor is not what a Raft node writes`);
+    }
+    const found = end.generation === generation ? end.records : 0;
+    if (end.generation > generation || found >= records) return;
+    throw new DistributionError('DISTRIBUTION_LOG_CORRUPT',
+      `${name}/log-${generation} has ${found} of the ${records} records that were synced, so ` +
+      'this member would forget what it promised: restore it, or join with an empty storage');
+  }
+
+  /** To the end of the log, one raise after the other. @throws RuntimeError of the storage */
+  raise(): Promise<void> {
+    const { storage, name, sync } = this.#parts;
+    const raised = this.#raised.then(async () => {
+      this.#timer?.cancel();
+      this.#timer = undefined;
+      const { generation, records } = await sync();
+      await storage.replace(`${name}/floor`, sealCounts(generation, records));
+    });
+    this.#raised = raised.catch(() => undefined);
+    return raised;
+  }
+
+  /** See LOG-FLOOR-2. A disk that refuses keeps the floor that it has, until the next call. */
+  raiseLater(): void {
+    this.#timer ??= this.#parts.timers.after(FLOOR_LAG_MS, () => {
+      void Promise.allSettled([this.raise()]);
+    });
+  }
 }

@@ -31,9 +31,8 @@ export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk
     const hasBoot = await storage.read(BOOT_FILE) !== undefined;
     if (hasBoot && (await storage.list(`${NAME}/log-`)).length === 0)
       throw missing(`${NAME}/log-*`, 'this member would forget what it promised');
-    const pause = (): Promise<void> => timers.sleep(0);
     const store = (opened =
-      await RaftStore.open({ storage, name: NAME, founders, beforeSnapshot, pause }));
+      await RaftStore.open({ storage, timers, name: NAME, founders, beforeSnapshot }));
     if (!hasBoot && store.stored.hardState.term > 0)
       throw missing(BOOT_FILE, 'the group would take this start for an earlier one');
     const boot = await nextBoot(storage, earlierBoots);

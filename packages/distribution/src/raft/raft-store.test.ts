@@ -2,17 +2,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { memoryStorage, seededRandom } from '@ganglion/runtime';
 import type { Storage } from '@ganglion/runtime/contract';
 import { SimulatedDisk, virtualTime } from '@ganglion/runtime/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { FailingStorage, PowerFailure } from '../fixtures/failing-storage.js';
 import { unsealCounts } from '../sealed.js';
 import type { Entry, Ready, StoredState } from './contract.js';
+import { FLOOR_LAG_MS } from './log-floor.js';
 import { RaftStore } from './raft-store.js';
 
 const FOUNDERS = ['a', 'b', 'c'] as const;
 const data = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-function open(storage: Storage): Promise<RaftStore> {
-  return RaftStore.open({ storage, name: 'raft', founders: FOUNDERS });
+function open(storage: Storage, timers = virtualTime().timers): Promise<RaftStore> {
+  return RaftStore.open({ storage, timers, name: 'raft', founders: FOUNDERS });
 }
 
 function command(index: number, term: number): Entry {
@@ -46,6 +47,10 @@ const STEPS: readonly ((store: RaftStore) => Promise<void>)[] = [
     entries: [command(10, 3)],
   })),
 ];
+
+async function floorOf(storage: Storage): Promise<readonly number[]> {
+  return unsealCounts(await storage.read('raft/floor') ?? new Uint8Array());
+}
 
 async function holdings(): Promise<readonly StoredState[]> {
   const store = await open(memoryStorage());
@@ -215,12 +220,95 @@ it('LOG-FLOOR-1: a change of members during a snapshot is under the new log\'s f
   const storage = memoryStorage();
   const change: Entry = { index: 5, term: 1, kind: 'configuration', configuration };
   const store: RaftStore = await RaftStore.open({
-    storage, name: 'raft', founders: FOUNDERS,
+    storage, timers: virtualTime().timers, name: 'raft', founders: FOUNDERS,
     beforeSnapshot: () => store.save(readyWith({ entries: [change] })),
   });
   for (const step of STEPS.slice(0, 2)) await step(store);
   await store.compact({ index: 4, term: 1, configuration, data: data('up to 4') });
-  expect(unsealCounts(await storage.read('raft/floor') ?? new Uint8Array())).toEqual([1, 2]);
+  expect(await floorOf(storage)).toEqual([1, 2]);
+});
+
+it('LOG-FLOOR-1: a crash on a slow disk never leaves a log below its floor', async () => {
+  let floors = 0;
+  for (let seed = 0; seed < 100; seed += 1) {
+    const { timers, run } = virtualTime();
+    const disk = new SimulatedDisk({ timers, random: seededRandom(seed), writeMsMax: 100 });
+    const storage = disk.storage();
+    // Files that overtake the log's syncs, as on a real disk.
+    const quick = new Map<string, Uint8Array>();
+    storage.replace = async (name, bytes) => void quick.set(name, bytes);
+    void open(storage, timers).then(async (store) => {
+      for (let index = 1; ; index += 1)
+        await store.save(readyWith({ entries: [command(index, 1)] }));
+    });
+    await run(FLOOR_LAG_MS + 7 * seed);
+    await disk.crash();
+    floors += quick.size;
+    const next = disk.storage();
+    const written = Promise.all([...quick].map(([name, bytes]) => next.replace(name, bytes)));
+    await Promise.all([written.then(() => open(next)), run(1_000)]);
+  }
+  expect(floors).toBeGreaterThan(30);
+});
+
+it('LOG-FLOOR-2: the loss of a vote from a second before a crash is seen', async () => {
+  const { timers, run } = virtualTime();
+  const disk = new SimulatedDisk({ timers, random: seededRandom(1), writeMsMax: 0 });
+  const vote = readyWith({ hardState: { term: 1, vote: 'b' } });
+  void open(disk.storage(), timers).then((store) => store.save(vote));
+  await run(FLOOR_LAG_MS);
+  await disk.crash();
+  const storage = disk.storage();
+  const opened = storage.openLog('raft/log-0').then(async (log) => {
+    await log.truncate(0);
+    await log.close();
+    return open(storage);
+  });
+  await Promise.all([expect(opened).rejects.toThrow('raft/log-0 has 0 of the 1 records'), run(1)]);
+});
+
+it('LOG-FLOOR-2: the floor is written once a second, and not while the log rests', async () => {
+  const time = virtualTime();
+  const storage = memoryStorage();
+  const replace = vi.spyOn(storage, 'replace');
+  const store = await open(storage, time.timers);
+  for (let index = 1; index <= 30; index += 1) {
+    await store.save(readyWith({ entries: [command(index, 1)] }));
+    await time.run(FLOOR_LAG_MS / 10);
+  }
+  expect([replace.mock.calls.length, await floorOf(storage)]).toEqual([3, [0, 30]]);
+  expect(time.pending).toBe(0);
+  await store.save(readyWith({ entries: [command(31, 1)] }));
+  await store.close();
+  expect(time.pending).toBe(0);
+});
+
+it('LOG-FLOOR-2: records that a start finds come under the floor too', async () => {
+  const { timers, run } = virtualTime();
+  const storage = memoryStorage();
+  const store = await open(storage);
+  await store.save(readyWith({ entries: [command(1, 1)] }));
+  await store.close();
+  await storage.remove('raft/floor');
+  await open(storage, timers);
+  await run(FLOOR_LAG_MS);
+  expect(await floorOf(storage)).toEqual([0, 1]);
+});
+
+it('LOG-FLOOR-2: saves do not wait for the floor, and go on when it is refused', async () => {
+  const { timers, run } = virtualTime();
+  const storage = memoryStorage();
+  const replace = vi.spyOn(storage, 'replace').mockImplementationOnce(async () => {
+    await timers.sleep(4.5 * FLOOR_LAG_MS);
+    throw new Error('no space left');
+  });
+  const store = await open(storage, timers);
+  for (let index = 1; index <= 5; index += 1) {
+    await store.save(readyWith({ entries: [command(index, 1)] }));
+    await run(FLOOR_LAG_MS);
+  }
+  await run(FLOOR_LAG_MS);
+  expect([replace.mock.calls.length, await floorOf(storage)]).toEqual([2, [0, 5]]);
 });
 
 it('saves and copies more entries at once than may wait for a sync', async () => {

@@ -8,7 +8,7 @@
  *   file. While that is written, saves go to the old log and to the new one.
  */
 import assert from 'node:assert/strict';
-import type { Log, Storage } from '@ganglion/runtime/contract';
+import type { Log, Storage, Timers } from '@ganglion/runtime/contract';
 import type { Form } from '../binary.js';
 import { count, decode, encodeView, listOf, optional, record } from '../binary.js';
 import { DistributionError } from '../errors.js';
@@ -18,7 +18,7 @@ import type {
 } from './contract.js';
 import { entryForm, hardStateForm, snapshotForm } from './forms.js';
 import { inParts } from './in-parts.js';
-import { raiseFloor, requireFloor } from './log-floor.js';
+import { LogFloor } from './log-floor.js';
 import type { LogPlace } from './log-floor.js';
 import { sizeOf } from './raft-log.js';
 
@@ -42,17 +42,13 @@ const fileForm: Form<SnapshotFile> = record({ log: count, snapshot: snapshotForm
 
 export interface RaftStoreOptions {
   readonly storage: Storage;
+  readonly timers: Timers;
   /** Begins the names of its files. */
   readonly name: string;
   /** Who founds the group; nobody where a node joins one. Again at each start. */
   readonly founders: readonly string[];
   /** As in `RaftOptions`. */
   readonly beforeSnapshot?: () => Promise<void>;
-  /**
-   * Awaited between the slices of a large snapshot that is hashed, to let the thread do other work.
-   * @default it resolves at once
-   */
-  readonly pause?: () => Promise<void>;
 }
 
 /** Of entries in one record. */
@@ -68,21 +64,21 @@ export class RaftStore {
   readonly #storage: Storage;
   readonly #name: string;
   readonly #beforeSnapshot: RaftStoreOptions['beforeSnapshot'];
-  readonly #pause: () => Promise<void>;
+  readonly #timers: Timers;
+  readonly #floor: LogFloor;
   #log: Log;
   /** The log of the snapshot that is being written. */
   #nextLog: Log | undefined;
   #compaction: Promise<void> | undefined;
   /** Of the entries that follow the snapshot of the compaction. */
   #aheadBytes = 0;
-  #raised: Promise<void> = Promise.resolve();
   #generation: number;
   #hardState: HardState;
   #snapshot: Snapshot;
   readonly #entries: Entry[];
 
   private constructor(
-    { storage, name, beforeSnapshot, pause = async () => undefined }: RaftStoreOptions,
+    { storage, timers, name, beforeSnapshot }: RaftStoreOptions,
     log: Log,
     generation: number,
     { hardState, snapshot, entries }: StoredState,
@@ -90,7 +86,8 @@ export class RaftStore {
     this.#storage = storage;
     this.#name = name;
     this.#beforeSnapshot = beforeSnapshot;
-    this.#pause = pause;
+    this.#timers = timers;
+    this.#floor = new LogFloor({ storage, name, timers, sync: () => this.#sync() });
     this.#log = log;
     this.#generation = generation;
     this.#hardState = hardState;
@@ -118,9 +115,10 @@ export class RaftStore {
     const state: StoredState = { hardState: { term: 0, vote: undefined }, snapshot, entries: [] };
     const store = new RaftStore(options, log, generation, state);
     try {
-      await requireFloor(storage, name, store.#end);
+      await store.#floor.require(store.#end);
       for await (const { bytes } of log.read()) store.#note(decode(recordForm, bytes));
       await store.#removeOthers();
+      if (log.length > 0) store.#floor.raiseLater();
     } catch (error) {
       await Promise.allSettled([log.close()]);
       throw error;
@@ -155,7 +153,8 @@ export class RaftStore {
     const written = this.#write(this.#log, { hardState, entries });
     if (this.#nextLog === undefined) await written;
     else await Promise.all([written, this.#write(this.#nextLog, { hardState, entries })]);
-    if (entries.some(({ kind }) => kind === 'configuration')) await this.#raiseFloor();
+    if (entries.some(({ kind }) => kind === 'configuration')) await this.#floor.raise();
+    else this.#floor.raiseLater();
   }
 
   /**
@@ -175,7 +174,7 @@ export class RaftStore {
 
   async close(): Promise<void> {
     // A disk that has failed or is full keeps the floor that it has.
-    await Promise.allSettled([this.#raiseFloor()]);
+    await Promise.allSettled([this.#floor.raise()]);
     await Promise.all([this.#log.close(), this.#nextLog?.close()]);
   }
 
@@ -183,14 +182,10 @@ export class RaftStore {
     return { generation: this.#generation, records: this.#log.length };
   }
 
-  /** To the present end of the log that counts, one raise after the other. */
-  #raiseFloor(): Promise<void> {
-    this.#raised = this.#raised.then(async () => {
-      const end = this.#end;
-      await this.#log.sync();
-      return raiseFloor(this.#storage, this.#name, end);
-    });
-    return this.#raised;
+  async #sync(): Promise<LogPlace> {
+    const end = this.#end;
+    await this.#log.sync();
+    return end;
   }
 
   #note({ hardState, entries }: StoredRecord): void {
@@ -223,14 +218,14 @@ export class RaftStore {
     await this.#write(log, { hardState: this.#hardState, entries: this.#entries });
     await this.#beforeSnapshot?.();
     const head = headOf({ log: generation, snapshot: this.#snapshot });
-    const file = await sealInSlices(head, this.#snapshot.data, this.#pause);
+    const file = await sealInSlices(head, this.#snapshot.data, () => this.#timers.sleep(0));
     await this.#storage.replace(`${this.#name}/snapshot`, file);
     const old = this.#log;
     this.#log = log;
     this.#nextLog = undefined;
     this.#generation = generation;
     await old.close();
-    await this.#raiseFloor();
+    await this.#floor.raise();
     await this.#removeOthers();
   }
 

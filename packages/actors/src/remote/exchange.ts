@@ -90,10 +90,10 @@ export class Exchange {
     this.#stalls = new Stalls(parts);
     const peers = (this.#peers = new Peers(seat, thread.timers, () => this.#looks.request()));
     const standIns = (this.#standIns = new StandIns(thread));
-    this.#waitingAsks = new WaitingAsks(thread, standIns);
     const look = (index: number): void => this.#look(index);
     const ready = (this.#ready = new ReadyBlocks(thread, standIns, look));
     const border = (this.#border = this.#makeBorder());
+    this.#waitingAsks = new WaitingAsks(thread, standIns, border);
     const shapes = (this.#shapes = new Shapes(thread.directory));
     const attachments = new Attachments(thread);
     const cargo = new Cargo(thread, border, attachments);

@@ -171,7 +171,7 @@ export class Reception {
     if (peer === undefined) return;
     peer.forgetTold();
     if (frame.kind === FrameKind.tell) letters.returned(peer, frame, cause);
-    if (frame.kind === FrameKind.ask) outgoing.asks.returned(peer, frame.number);
+    if (frame.kind === FrameKind.ask) outgoing.asks.returned(peer, frame.number, cause);
     if (isRequest(frame)) {
       const standIn = requests.take(peer, frame.number);
       if (standIn !== undefined) end(standIn, missing('noActor', `node ${to} is out of reach`));

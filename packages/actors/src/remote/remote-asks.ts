@@ -44,7 +44,7 @@ export class RemoteAsks {
   admit(peer: Peer, slot: number): number {
     const leftMs = msLeftTo(this.#thread, slot);
     if (leftMs <= 0) expire(this.#thread, slot, 'notDelivered');
-    else if (peer.state === 'suspect') this.#fail(peer, slot);
+    else if (peer.state === 'suspect') failUnreachable(this.#thread, slot, peer, 'notDelivered');
     else return Math.ceil(leftMs);
     return 0;
   }
@@ -72,14 +72,14 @@ export class RemoteAsks {
   }
 
   /** Fails an ask that did not reach its node, or may not have. */
-  returned(peer: Peer, number: number): void {
+  returned(peer: Peer, number: number, cause: DeadLetterCause): void {
     const ask = this.take(peer, number);
-    if (ask !== undefined) this.#fail(peer, ask.slot);
+    if (ask !== undefined) failUnreachable(this.#thread, ask.slot, peer, cause);
   }
 
   /** Fails the asks that a node has not answered. */
   failAll(peer: Peer): void {
-    for (const number of this.#byNumber.keys()) this.returned(peer, number);
+    for (const number of this.#byNumber.keys()) this.returned(peer, number, 'unknown');
   }
 
   close(): void {
@@ -97,11 +97,6 @@ export class RemoteAsks {
       if (this.#byNumber.size > 0) this.#arm();
     });
   }
-
-  #fail({ id, state }: Peer, slot: number): void {
-    const text = `is out of reach on node ${id}, which is ${state}`;
-    refuseRequest(this.#thread, slot, 'ACTORS_UNREACHABLE', text, 'inHand');
-  }
 }
 
 /** The time that remains to the ask in a slot. */
@@ -113,4 +108,15 @@ export function msLeftTo(thread: ActorThread, slot: number): number {
 /** Ends one that has none. */
 export function expire(thread: ActorThread, slot: number, cause: DeadLetterCause): void {
   refuseRequest(thread, slot, 'ACTORS_ASK_TIMEOUT', 'did not reply in time', cause);
+}
+
+/** Ends one whose node does not answer. */
+export function failUnreachable(
+  thread: ActorThread,
+  slot: number,
+  { id, state }: Peer,
+  cause: DeadLetterCause,
+): void {
+  const text = `is out of reach on node ${id}, which is ${state}`;
+  refuseRequest(thread, slot, 'ACTORS_UNREACHABLE', text, cause);
 }

@@ -12,6 +12,7 @@ import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedSystem } from '../testing/stepped.js';
 import { child, supervisor } from '../supervisor-spec.js';
+import { SWEEP_MS } from './remote-asks.js';
 
 const here = import.meta.url;
 
@@ -323,8 +324,36 @@ test('CLUSTER-C5: a silent node fails asks, keeps tells waiting, and ends no act
   const late = settled(nodes, counter.ask.get());
   await expect(late).rejects.toThrow('is out of reach on node b, which is suspect');
   expect(counter.alive).toBe(true);
+  expect(countDeadLetters(nodes.system('a').memory))
+    .toMatchObject({ unknown: 0, notDelivered: 2, inHand: 0 });
   nodes.change('b', 'alive');
   expect(await settled(nodes, counter.ask.get())).toBe(1);
+});
+
+test('CLUSTER-C8: of an ask that has left for a silent node, nobody knows', async () => {
+  const nodes = cluster('a', 'b');
+  const a = nodes.system('a');
+  const counter = a.spawnOn('b', Counter, { count: 0 });
+  await nodes.settle();
+  const asked = counter.ask.get();
+  await a.settle();
+  nodes.change('b', 'suspect');
+  await expect(settled(nodes, asked)).rejects.toMatchObject({ code: 'ACTORS_UNREACHABLE' });
+  expect(countDeadLetters(a.memory)).toMatchObject({ unknown: 1, notDelivered: 0, inHand: 0 });
+});
+
+test('WAITING-ASKS-2: an ask fails whose actor a silent node was to start', async () => {
+  const nodes = cluster('a', 'b');
+  const a = nodes.system('a');
+  nodes.change('b', 'suspect');
+  const counter = a.spawnOn('b', Counter, { count: 3 });
+  const asked = Promise.allSettled([counter.ask.get()]);
+  await nodes.settle();
+  await a.time.run(SWEEP_MS);
+  await nodes.settle();
+  expect(await asked).toMatchObject([{ reason: { code: 'ACTORS_UNREACHABLE' } }]);
+  nodes.change('b', 'alive');
+  expect(await settled(nodes, counter.ask.get())).toBe(3);
 });
 
 test('ACTORS-W4: what an actor elsewhere does not handle comes back to its sender', async () => {

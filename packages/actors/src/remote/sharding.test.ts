@@ -393,6 +393,18 @@ test('WAITING-ASKS-1: asks that have timed out do not fill a reference', async (
   expect((await settled(nodes, alice.ask.entries())).amounts).toEqual([1]);
 });
 
+test('WAITING-ASKS-2: an ask waits for a key that a silent node was to start', async () => {
+  const nodes = cluster(['a', 'b']);
+  const alice = nodes.system('a').sharded('accounts', Account, { hosts: false }).of('alice');
+  nodes.system('b').sharded('accounts', Account);
+  for (let ms = 0; ms < 1_200; ms += 200) await pass(nodes);
+  nodes.change('b', 'suspect');
+  const asked = alice.ask.entries();
+  for (let ms = 0; ms < 2_200; ms += 200) await pass(nodes);
+  nodes.change('b', 'alive');
+  expect((await settled(nodes, asked)).key).toBe('alice');
+});
+
 test('ACTORS-T1: many such asks are given back in slices', async () => {
   const nodes = cluster(['a'], { slots: 4_096, mailboxCapacity: 256 });
   const { sharded, main, time } = nodes.system('a');

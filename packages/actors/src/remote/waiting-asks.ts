@@ -3,12 +3,15 @@
  *
  * WAITING-ASKS-1: one whose time is over gives its place and its slots back, once nothing is before
  *   it in the mailbox.
+ * WAITING-ASKS-2 (CLUSTER-C5): so does one whose actor a suspect node was to start or find, and it
+ *   fails. That of a name or a key waits on, since another node may come to have it.
  */
 import type { Timer } from '@ganglion/runtime/contract';
 import { ActorBlock, MessageSlot } from '../layouts.js';
 import type { ActorThread } from '../thread.js';
+import type { Border } from './border.js';
 import type { StandIn } from './peer.js';
-import { expire, msLeftTo, SWEEP_MS } from './remote-asks.js';
+import { expire, failUnreachable, msLeftTo, SWEEP_MS } from './remote-asks.js';
 import type { StandIns } from './stand-ins.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
@@ -21,13 +24,15 @@ const SLICE = Object.freeze({ looks: 500, pauseMs: 1 });
 export class WaitingAsks {
   readonly #thread: ActorThread;
   readonly #standIns: StandIns;
+  readonly #border: Border;
   /** For the next sweep. */
   readonly #watched = new Set<StandIn>();
   #timer: Timer | undefined;
 
-  constructor(thread: ActorThread, standIns: StandIns) {
+  constructor(thread: ActorThread, standIns: StandIns, border: Border) {
     this.#thread = thread;
     this.#standIns = standIns;
+    this.#border = border;
   }
 
   /** A stand-in without an actor may have mail. */
@@ -57,13 +62,13 @@ export class WaitingAsks {
         if (this.#watched.size > 0) this.#arm();
         return;
       }
-      if (!this.#expireFirst(standIn)) due.pop();
+      if (!this.#endFirst(standIn)) due.pop();
     }
     this.#timer = this.#thread.timers.after(SLICE.pauseMs, () => this.#sweep(due));
   }
 
-  /** False if its first message is no ask whose time is over. */
-  #expireFirst(standIn: StandIn): boolean {
+  /** False if its first message is no ask that is to end. */
+  #endFirst(standIn: StandIn): boolean {
     if (standIn.actor !== undefined || this.#standIns.at(standIn.index) !== standIn) return false;
     const thread = this.#thread;
     const { words, mail } = thread;
@@ -71,11 +76,13 @@ export class WaitingAsks {
     mail.refill(block);
     const slot = words[block + mailboxHead];
     if (slot === 0 || words[thread.payloadWord(slot) - INLINE_WORD + askThread] === 0) return false;
-    if (msLeftTo(thread, slot) > 0) {
+    if (msLeftTo(thread, slot) <= 0) expire(thread, mail.take(block), 'notDelivered');
+    else if (standIn.peer.state === 'suspect' && !this.#border.follows(standIn))
+      failUnreachable(thread, mail.take(block), standIn.peer, 'notDelivered');
+    else {
       this.#watched.add(standIn);
       return false;
     }
-    expire(thread, mail.take(block), 'notDelivered');
     mail.returnCredits(block);
     this.#standIns.callWaiter(standIn);
     return true;

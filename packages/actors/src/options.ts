@@ -216,6 +216,7 @@ export function describeEvent(event: SystemEvent): string | undefined {
     case 'refused':
       return `a connection was closed: ${event.reason} (${event.connections} so far)`;
     case 'joining':
+    case 'warning':
     case 'ended':
       return event.text;
     case 'nodeRefused':

@@ -93,6 +93,8 @@ export type SeatEvent =
   | { readonly kind: 'joining'; readonly text: string }
   /** This node is a member. The address is as it was bound: with the port that it got for 0. */
   | { readonly kind: 'listening'; readonly address: string }
+  /** This node works, and somebody must act for it to go on: its certificate ends, for example. */
+  | { readonly kind: 'warning'; readonly text: string }
   /** Connections that were closed for a reason since the start; at most once a second for each. */
   | { readonly kind: 'refused'; readonly reason: string; readonly connections: number };
 

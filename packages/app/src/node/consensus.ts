@@ -2,7 +2,7 @@
 import { etcd as connect, etcdDefaults, resolveEtcdOptions } from '@ganglion/distribution';
 import type { ClusterOptions, EtcdTls } from '@ganglion/distribution';
 
-import { readCredential } from './credentials.js';
+import { readCredential, TLS_FILES } from './credentials.js';
 import type { TlsFiles } from './credentials.js';
 import { nodePart } from './part.js';
 import type { PartFactory } from './part.js';
@@ -30,7 +30,7 @@ export const raft: PartFactory<'consensus', RaftPartOptions> =
   });
 
 async function tlsOf(files: Partial<TlsFiles>): Promise<EtcdTls> {
-  requireKnown('tls', files, ['certificateFile', 'keyFile', 'authorityFile']);
+  requireKnown('tls', files, TLS_FILES);
   const { certificateFile, keyFile, authorityFile } = files;
   return {
     ...(certificateFile && { cert: await readCredential('certificate', certificateFile) }),

@@ -1,13 +1,9 @@
-import { X509Certificate } from 'node:crypto';
-import { rootCertificates } from 'node:tls';
-
 import { swimPresets } from '@ganglion/distribution';
 import { nodeRuntime } from '@ganglion/runtime';
 import { expect, it } from 'vitest';
 
 import { parseNodeArguments } from '../cli/node-arguments.js';
 import { dns, etcd, gpus, phiAccrual, raft, seedFile, swim, tcp } from './index.js';
-import { requireAuthority, requireInDate } from './credentials.js';
 import { placeOf } from './options.js';
 import { makePart } from './part.js';
 import type { NodePart, PartContext, PartProducts } from './part.js';
@@ -69,24 +65,6 @@ it('seeds are a list of texts, and a public address is a text', () => {
   for (const seeds of ['tcp://a:1', null, [7420]])
     expect(() => placeOf({ ...NODE, seeds: seeds as never })).toThrow('seeds must be a list');
   expect(() => placeOf({ ...NODE, publicAddress: 7420 as never })).toThrow('must be a text');
-});
-
-it('a certificate is refused before and after its dates', () => {
-  const [certificate = ''] = rootCertificates;
-  const { validFrom, validTo } = new X509Certificate(certificate);
-  const at = (wallMs: number) => (): void => requireInDate(certificate, wallMs);
-  expect(at(Date.parse(validTo))).not.toThrow();
-  for (const wallMs of [Date.parse(validFrom) - 1, Date.parse(validTo) + 1])
-    expect(at(wallMs)).toThrow(`valid from ${validFrom} to ${validTo}, and not now`);
-});
-
-it('a certificate is refused unless it, or one of its chain, is signed by an authority', () => {
-  // Each has signed itself.
-  const [first = '', second = '', third = ''] = rootCertificates;
-  expect(() => requireAuthority(first, `${second}\n${first}`)).not.toThrow();
-  expect(() => requireAuthority(`${third}\n${first}`, first)).not.toThrow();
-  expect(() => requireAuthority(first, `${second}\n${third}`))
-    .toThrow(/^the certificate is signed by .*=.*, whose key is not in the authority file$/);
 });
 
 it('an id that is a path names no folder', () => {

@@ -33,6 +33,8 @@ export interface PartContext {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+  /** Tells people, by the system's event `warning`. */
+  readonly warn: (text: string) => void;
 }
 
 /** A part with its options: plain data. */

@@ -13,7 +13,8 @@ export const place: ActorCluster = cluster(import.meta.url, 'place', async (comp
   const node = data as NodePlace;
   const { id, listen, publicAddress = listen, root } = node;
   const storage = nodeStorage({ root: node.folder });
-  const context = { id, listen, publicAddress, root, storage, clock, timers, random };
+  const warn = (text: string): void => emit({ kind: 'warning', text });
+  const context = { id, listen, publicAddress, root, storage, clock, timers, random, warn };
   const { gpus = [], readUsage } = (node.gpu && await makePart(node.gpu, context)) ?? {};
   const readGpuUsage = readUsage ?? (async () => gpus.map(() => undefined));
   const member = await joinCluster({

@@ -25,8 +25,8 @@ const node = (listen: string, secretFile?: string): NodeOptions => ({
 it('an address that other machines reach needs a secret', async () => {
   const secret = join(folder, 'secret');
   writeFileSync(secret, 'a secret of many bytes\n');
-  for (const listen of ['tcp://127.0.0.1:1', 'ws://localhost:1', 'tcp://[::1]:1', 'unix:/x'])
-    await transportOf(placeOf(node(listen)));
+  const local = ['tcp://127.0.0.1:1', 'ws://localhost:1', 'tcp://LOCALHOST:1', 'tcp://[::1]:1'];
+  for (const listen of [...local, 'unix:/x']) await transportOf(placeOf(node(listen)));
   for (const listen of ['tcp://10.0.0.1:1', 'ws://10.0.0.1:1', 'tcp://127.example.org:1']) {
     await expect(transportOf(placeOf(node(listen)))).rejects.toThrow('so the node needs a secret');
     await transportOf(placeOf(node(listen.replace('ws:', 'wss:'), secret)));

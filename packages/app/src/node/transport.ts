@@ -5,9 +5,9 @@ import {
   mutualTls, parseHostPort, sharedSecret, tcpTransport, unixTransport, withoutLogin, wsTransport,
 } from '@ganglion/runtime';
 import type { SecuredTransportOptions, Security, SocketTransportOptions } from '@ganglion/runtime';
-import type { Clock } from '@ganglion/runtime/contract';
 
-import { readCredential, readTls, requireAuthority, requireInDate } from './credentials.js';
+import { chainOf, requireHandshake, requireInDate, warnOfExpiry } from './certificates.js';
+import { readCredential, readTls } from './credentials.js';
 import type { TlsFiles } from './credentials.js';
 import { nodePart } from './part.js';
 import type { NodePart, PartContext, PartFactory } from './part.js';
@@ -29,7 +29,7 @@ export function schemeOf(address: string): string {
 }
 
 function hostOf(address: string): string {
-  return URL.canParse(address) ? new URL(address).hostname : '';
+  return URL.canParse(address) ? new URL(address).hostname.toLowerCase() : '';
 }
 
 /** Whether only this machine reaches an address. */
@@ -39,27 +39,30 @@ function isLocal(address: string): boolean {
   return host === 'localhost' || host === '[::1]' || (isIPv4(host) && host.startsWith('127.'));
 }
 
-async function certified(files: TlsFiles, clock: Clock): Promise<Security> {
+async function certified(files: TlsFiles, node: PartContext): Promise<Security> {
   const texts = await readTls(files);
   const security = mutualTls(texts);
-  requireInDate(texts.certificate, clock.wallMs());
-  requireAuthority(texts.certificate, texts.authority);
+  const chain = chainOf(texts.certificate, texts.authority);
+  requireInDate(chain, node.clock.wallMs());
+  await requireHandshake(texts);
+  warnOfExpiry(chain, node);
   return security;
 }
 
 async function secured(
   { secretFile, tls, ...limits }: TransportPartOptions,
-  { listen, publicAddress, clock }: PartContext,
+  node: PartContext,
 ): Promise<SecuredTransportOptions> {
+  const { listen, publicAddress } = node;
   // Or a mistyped port would pass for a host that others reach, or be told to them.
   for (const address of [listen, publicAddress])
     if (schemeOf(address) !== 'unix') parseHostPort(address, schemeOf(address) || 'scheme');
   if (secretFile !== undefined && tls !== undefined) {
     throw invalid('a secret file and certificates were both given');
   }
-  const security = secretFile === undefined
-    ? tls && (await certified(tls, clock))
-    : sharedSecret(await readCredential('secret', secretFile));
+  let security: Security | undefined;
+  if (secretFile !== undefined) security = sharedSecret(await readCredential('secret', secretFile));
+  if (tls !== undefined) security = await certified(tls, node);
   if (security === undefined && !isLocal(listen)) {
     throw invalid(
       `other machines reach ${listen}, so the node needs a secret file or certificates`);

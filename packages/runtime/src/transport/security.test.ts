@@ -1,4 +1,4 @@
-import { generateKeyPairSync } from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { connect as connectSocket } from 'node:net';
 import { connect, createSecureContext } from 'node:tls';
 import { inspect } from 'node:util';
@@ -152,6 +152,12 @@ describe('what is secret', () => {
     expect(() => mutualTls({ ...certified('member'), ...wrong })).toThrow(
       /^certificate, key and authority are not PEM texts that fit together: \w+$/,
     );
+  });
+
+  it.each(['pkcs8', 'sec1'] as const)('RUNTIME_OPTION_INVALID: an encrypted key, %s', (type) => {
+    const key = createPrivateKey(certified('member').key)
+      .export({ type, format: 'pem', cipher: 'aes-128-cbc', passphrase: 'hunter2' }).toString();
+    expect(() => mutualTls({ ...certified('member'), key })).toThrow('the key is encrypted');
   });
 
   it.each(['the secret', 'a certificate'])('is in no inspection: %s', async (name) => {

@@ -86,6 +86,9 @@ export function sharedSecret(secret: string | Uint8Array): Security {
   });
 }
 
+/** In the heading of PKCS #8, or in a header of the older forms. */
+const ENCRYPTED = /BEGIN ENCRYPTED |^Proc-Type: 4,ENCRYPTED/m;
+
 /** PEM texts. */
 export interface MutualTlsOptions {
   /** Of this end, signed by the authority. */
@@ -104,6 +107,7 @@ export interface MutualTlsOptions {
 export function mutualTls(options: MutualTlsOptions): Security {
   requireOptions('mutualTls', options);
   const { certificate, key, authority } = options;
+  if (ENCRYPTED.test(key)) throw invalid('the key is encrypted, which is not supported');
   const own = { ...VERSION, cert: certificate, key, ca: authority };
   try {
     const secureContext = createSecureContext(own);

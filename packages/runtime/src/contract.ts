@@ -301,9 +301,9 @@ export interface Transport {
     accept: (connection: Connection) => ConnectionHandler,
   ): Promise<Listener>;
   /**
-   * @throws RuntimeError RUNTIME_CONNECTION_REFUSED if nobody accepts at the address, with the
-   *   cause RUNTIME_PEER_SILENT if somebody is known to be there; RUNTIME_TRANSPORT_ADDRESS if it
-   *   is malformed.
+   * @throws RuntimeError RUNTIME_CONNECTION_REFUSED if nobody accepts at the address. Where
+   *   somebody is known to be there, its cause has a code: RUNTIME_PEER_SILENT, or that of the
+   *   handshake. RUNTIME_TRANSPORT_ADDRESS if the address is malformed.
    */
   connect(address: string, handler: ConnectionHandler): Promise<Connection>;
 }

@@ -31,6 +31,9 @@ it('ENTRANCE-1: a node whose discovery fails at first joins, and founds nothing'
 
 it.each([
   ['RUNTIME_CONNECTION_REFUSED', 'ERR_SSL_SSLV3_ALERT_ILLEGAL_PARAMETER'],
+  ['RUNTIME_CONNECTION_REFUSED', 'INVALID_PURPOSE'],
+  ['RUNTIME_CONNECTION_REFUSED', 'EACCES'],
+  ['RUNTIME_CONNECTION_REFUSED', 'EMFILE'],
   ['RUNTIME_TRANSPORT_ADDRESS', undefined],
 ] as const)('ENTRANCE-1: a seed that fails with %s, %s is not absent', async (code, cause) => {
   const machines = new ClusterMachines({ bootstrap: true, joinMs: 2_000 });
@@ -39,6 +42,15 @@ it.each([
   vi.spyOn(transport, 'connect').mockRejectedValue(error);
   await expect(machines.pass(machines.join('a', { transport })))
     .rejects.toThrow(/no member of the cluster shop has answered .* last: as told$/);
+});
+
+it.each(['ECONNREFUSED', 'ENOENT', 'ETIMEDOUT'])('ENTRANCE-1: %s is absence', async (code) => {
+  const machines = new ClusterMachines({ bootstrap: true });
+  const transport = memoryTransport();
+  const error = new RuntimeError('RUNTIME_CONNECTION_REFUSED', 'as told', { cause: { code } });
+  vi.spyOn(transport, 'connect').mockRejectedValue(error);
+  const options = { transport, discovery: seeds(['b']) };
+  expect((await machines.pass(machines.join('a', options))).number).toBe(1);
 });
 
 it.each([

@@ -201,13 +201,16 @@ export class Entrance {
   }
 }
 
-/** Codes of a listener that does not take this node, and of a resolver that does not answer. */
-const NOT_ABSENT = /^(ECONNRESET|EAI_AGAIN|EPROTO|RUNTIME_PEER_SILENT)$|SSL|TLS|CERT|VERIFY/;
+/** Of the system, where nobody is or no way leads. Those of a handshake are without number. */
+const ABSENCES: ReadonlySet<string> = new Set([
+  'ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'ETIMEDOUT', 'EHOSTDOWN', 'EHOSTUNREACH', 'ENETDOWN',
+  'ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT',
+]);
 
 /** False where somebody may be there, and for an address that is none. */
 function isAbsence(error: unknown): boolean {
   if (!(error instanceof RuntimeError)) return true;
-  if (error.cause instanceof DistributionError) return false;
-  const { code = '' }: Partial<NodeJS.ErrnoException> = error.cause ?? {};
-  return error.code !== 'RUNTIME_TRANSPORT_ADDRESS' && !NOT_ABSENT.test(code);
+  if (error.code === 'RUNTIME_TRANSPORT_ADDRESS') return false;
+  const { code }: Partial<NodeJS.ErrnoException> = error.cause ?? {};
+  return code === undefined || ABSENCES.has(code);
 }

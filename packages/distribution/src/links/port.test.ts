@@ -213,7 +213,8 @@ describe('a port', () => {
     await pass(b.service('bulk').connect('a', NOBODY));
     expect([gossip.length, bulk.length]).toEqual([0, 1]);
     await expect(pass(b.service('raft').connect('a', NOBODY))).rejects.toMatchObject({
-      message: 'cannot connect to a: it has no service raft now', cause: undefined,
+      message: 'cannot connect to a: it has no service raft now',
+      cause: { code: 'RUNTIME_PEER_SILENT' },
     });
     expect(a.refusals.service).toBe(1);
   });

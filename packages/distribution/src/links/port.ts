@@ -199,8 +199,8 @@ class NodePort implements Port {
     const account = readAnswer(reply, hello);
     if (account !== undefined) {
       const { code, sentence } = account;
-      const cause = code === undefined ? undefined : new DistributionError(code, sentence);
-      throw refused(address, sentence, cause);
+      if (code === undefined) throw silent(address, sentence);
+      throw refused(address, sentence, new DistributionError(code, sentence));
     }
     caller.open();
   }

@@ -20,7 +20,10 @@ export function noRefusals(): RefusalCounts {
   return { credential: 0, full: 0, protocol: 0, unfinished: 0 };
 }
 
-/** `cause` is undefined if the listener has hung up before it accepted. */
+/**
+ * `cause` is undefined if the listener has hung up before it accepted. One without a code is of
+ * what a listener has answered: the system's errors all have one.
+ */
 export function connectionRefused(
   address: string,
   cause: Error | undefined,
@@ -37,7 +40,7 @@ export function connectionRefused(
   }
   const text = `cannot connect to ${address}: ${why}`;
   return new RuntimeError('RUNTIME_CONNECTION_REFUSED', text, {
-    cause: cause ?? new RuntimeError('RUNTIME_PEER_SILENT', 'it hung up'),
+    cause: code === '' ? new RuntimeError('RUNTIME_PEER_SILENT', why, { cause }) : cause,
   });
 }
 
@@ -45,7 +48,8 @@ export function connectionRefused(
 export function notInTime(timeoutMs: number, socket: Pick<Socket, 'connecting'> | null): Error {
   const message = `it has not answered in ${timeoutMs} ms`;
   const isTaken = socket !== null && !socket.connecting;
-  return isTaken ? new RuntimeError('RUNTIME_PEER_SILENT', message) : new Error(message);
+  if (isTaken) return new RuntimeError('RUNTIME_PEER_SILENT', message);
+  return Object.assign(new Error(message), { code: 'ETIMEDOUT' });
 }
 
 export function connectionLost(remote: string, why: string, cause?: Error): RuntimeError {

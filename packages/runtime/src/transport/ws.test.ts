@@ -92,6 +92,13 @@ describe('wsTransport against peers that misbehave', () => {
     });
   });
 
+  it('RUNTIME_PEER_SILENT: a peer that is full is known to be there', async () => {
+    const address = await strangerAddress((socket) => socket.end('HTTP/1.1 503 Full\r\n\r\n'));
+    await expect(wsTransport().connect(address, observer())).rejects.toMatchObject({
+      code: 'RUNTIME_CONNECTION_REFUSED', cause: { code: 'RUNTIME_PEER_SILENT' },
+    });
+  });
+
   it('RUNTIME_CONNECTION_REFUSED: a peer that does not answer in time', async () => {
     const sockets: Socket[] = [];
     const address = await strangerAddress((socket) => {

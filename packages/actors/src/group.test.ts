@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
 import { actor } from './behaviour.js';
+import type { ActorRef } from './contract/ref.js';
 import { group } from './group.js';
 import type { ActorGroup } from './group.js';
 import { ref, reply, u32, value } from './kinds.js';
 import { exitSignal } from './phases.js';
 import type { ActorRefObject } from './ref-object.js';
+import { ENDED } from './remote/border.js';
 import { steppedCluster, steppedSystem } from './testing/index.js';
 import type { SteppedSystem } from './testing/index.js';
 
@@ -149,6 +151,13 @@ test('GROUP-3: two references that are found to be of one actor fail a reduction
     [a.spawn(0, Part, text), a.actorOn('b', 'x', Part)]));
   const reduced = all.treeReduce((into, from) => from.ask.pass({ to: into }));
   await Promise.all([expect(reduced).rejects.toThrow('each of them once'), nodes.settle()]);
+});
+
+test('GROUP-3: members that came as ended fail a reduction as ended, not as one', async () => {
+  const system = steppedSystem({ behaviours: [Part], workers: 1 });
+  const ended = (): ActorRef<typeof Part> => system.main.makeRef(ENDED.low, ENDED.high) as never;
+  await expect(group([ended(), ended()]).treeReduce((into, from) => from.ask.pass({ to: into })))
+    .rejects.toMatchObject({ code: 'ACTORS_EXITED' });
 });
 
 test('a broadcast refuses what it would not wait for', () => {

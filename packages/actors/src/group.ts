@@ -156,8 +156,10 @@ async function treeReduce<P>(
 }
 
 function requireDistinct(members: readonly ActorRef[]): void {
-  const distinct = new Set(members.map(({ id }) => `${id.node} ${id.index} ${id.generation}`));
-  if (members.length > 0 && distinct.size === members.length) return;
+  // All that had ended when they came from another node have the index 0.
+  const ids = members.map(({ id }) => id).filter(({ index }) => index !== 0);
+  const distinct = new Set(ids.map((id) => `${id.node} ${id.index} ${id.generation}`));
+  if (members.length > 0 && distinct.size === ids.length) return;
   const text = 'a reduction along a tree needs members, and each of them once';
   throw new ActorsError('ACTORS_OPTION_INVALID', text);
 }

@@ -20,7 +20,7 @@ import type { Codec } from '@ganglion/runtime/contract';
 import { idKey, idLow, indexOfId } from '../actor-id.js';
 import { packShape, unpackShape } from '../behaviour-shape.js';
 import type { MessageShape, ResultShape } from '../behaviour-shape.js';
-import { textOf } from '../errors.js';
+import { ActorsError, textOf } from '../errors.js';
 import { HOLDS_REFS } from '../phases.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
@@ -155,12 +155,13 @@ export class Border {
 
   /**
    * The same from another node, or one's own that came back. @throws RuntimeError for a value that
-   * no codec can have made; RangeError for fields that are not all there
+   * no codec can have made; RangeError for fields that are not all there; ActorsError
+   * ACTORS_ACTORS_EXHAUSTED
    */
   enter(peer: Peer | undefined, carried: Carried, { payload, rest }: Crossing): Uint8Array {
     const { isValue, holdsRefs = false, refs } = carried;
     this.#peer = peer;
-    if (holdsRefs) return this.#parts.thread.codec.encode(this.#codec.decode(payload));
+    if (holdsRefs) return this.#parts.thread.codec.encode(this.#decode(payload));
     // Its receiver would fail by a value that cannot be read.
     if (isValue) PLAIN.check(payload);
     if (refs.length === 0) return payload;
@@ -220,6 +221,15 @@ export class Border {
       return undefined;
     } catch (error) {
       return textOf(error);
+    }
+  }
+
+  /** The codec takes whatever an extension throws for a fault of the value. */
+  #decode(payload: Uint8Array): unknown {
+    try {
+      return this.#codec.decode(payload);
+    } catch (error) {
+      throw error instanceof Error && error.cause instanceof ActorsError ? error.cause : error;
     }
   }
 

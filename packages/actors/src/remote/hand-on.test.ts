@@ -1,5 +1,6 @@
 /** References that pass through a third node, and mail of a node that goes. */
 import { expect, test } from 'vitest';
+import { idKey } from '../actor-id.js';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { countDeadLetters } from '../dead-letters.js';
@@ -10,6 +11,10 @@ import { child, supervisor } from '../supervisor-spec.js';
 import type { SteppedEnd } from '../testing/end.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
+import type { Frame } from './frame.js';
+import { HandOns } from './hand-ons.js';
+import type { HandOnsParts } from './hand-ons.js';
+import type { Peer } from './peer.js';
 
 export const Tally = actor(import.meta.url, 'Tally', {
   state: { count: u32 },
@@ -378,4 +383,47 @@ test('BOND-4: a link to a name ends on both nodes when another behaviour gets it
   nodes.change('b', 'alive');
   await nodes.settle();
   expect([keeper.alive, tally.alive]).toEqual([false, true]);
+});
+
+/** Keeps a reference that has come in a value. */
+export const Taker = actor(import.meta.url, 'Taker', {
+  init: (): { tally?: ActorRef<typeof Tally> } => ({}),
+  messages: { take: reply(value<ActorRef<typeof Tally>>(), u32), count: reply(u32) },
+  receive: {
+    take: ({ state }, message) => {
+      state.tally = message.value;
+      message.reply(0);
+    },
+    count: async ({ state }, message) => message.reply(await state.tally?.ask.get() ?? 0),
+  },
+});
+
+test('HAND-ON-1: a reference outlives its giver, though it found no room at first', async () => {
+  const options = { behaviours: [Tally, Taker], workers: 1, maxActors: 16 };
+  const nodes = steppedCluster(['a', 'b', 'c'], options);
+  const [a, c] = [nodes.system('a'), nodes.system('c')];
+  const own = c.spawn(0, Taker);
+  c.main.names.register('taker', own);
+  const taker = a.actorOn('c', 'taker', Taker);
+  await nodes.settle();
+  const length = 16 - systemStats(c.main).actors.used;
+  const fillers = Array.from({ length }, () => c.spawn(0, Tally));
+  nodes.change('b', 'suspect');
+  const tally = a.spawnOn('b', Tally, { count: 5 });
+  await expect(settled(nodes, taker.ask.take(tally)))
+    .rejects.toMatchObject({ code: 'ACTORS_ACTORS_EXHAUSTED' });
+  for (const filler of fillers) filler.tell.end();
+  await pass(nodes, 100);
+  await settled(nodes, taker.ask.take(tally));
+  nodes.change('b', 'alive');
+  await nodes.settle();
+  nodes.change('a', 'gone');
+  expect(await settled(nodes, own.ask.count())).toBe(5);
+});
+
+test('HAND-ON-2: no stand-in is made late for a reference whose actor was told already', () => {
+  const frame = { low: 7, high: 0 } as Frame;
+  const lateKeys = new Map([[idKey(frame.low, frame.high), () => undefined]]);
+  new HandOns({} as HandOnsParts).resolved({ keys: new Map(), lateKeys } as Peer, frame);
+  expect(lateKeys.size).toBe(0);
 });

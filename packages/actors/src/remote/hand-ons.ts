@@ -83,7 +83,9 @@ export class HandOns {
   /** That node knows the actor now, or that there is none. */
   resolved(giver: Peer, frame: Frame): void {
     const { strangers, end } = this.#parts;
-    const standIn = giver.keys.get(idKey(frame.low, frame.high));
+    const key = idKey(frame.low, frame.high);
+    const standIn = giver.keys.get(key);
+    giver.lateKeys.delete(key);
     if (standIn === undefined || !this.#taken.has(standIn) || standIn.actor !== undefined) return;
     if (frame.fromLow === 0) end(standIn, { ...exitOf(frame), incarnation: undefined });
     else strangers.bind(standIn, { low: frame.fromLow, high: frame.fromHigh });

@@ -96,13 +96,17 @@ export class Reception {
     switch (frame.kind) {
       case FrameKind.tell:
       case FrameKind.ask: parts.incoming.deliver(peer, own, frame); return;
-      case FrameKind.key: this.#importKey(peer, frame); return;
+      case FrameKind.key:
+        this.#importRef(peer, frame, (key) => parts.clusterActors.receive(peer, key));
+        return;
       case FrameKind.reply: parts.outgoing.answered(peer, frame); return;
       case FrameKind.bounce:
         parts.letters.returned(parts.peers.addressee(peer.id, frame) ?? peer, frame, 'waiting');
         return;
       case FrameKind.behaviour: parts.border.learn(peer, frame); return;
-      case FrameKind.unresolved: parts.handOns.take(peer, frame); return;
+      case FrameKind.unresolved:
+        this.#importRef(peer, frame, (unresolved) => parts.handOns.take(peer, unresolved));
+        return;
       case FrameKind.resolved: parts.handOns.resolved(peer, frame); return;
       case FrameKind.tether: parts.tethers.receive(peer, frame); return;
       case FrameKind.letter:
@@ -132,12 +136,15 @@ export class Reception {
   }
 
   /** It is told once: without room now, its stand-in is made for the first reference. */
-  #importKey(peer: Peer, frame: Frame): void {
-    const { clusterActors } = this.#parts;
-    if (ifRoom(() => clusterActors.receive(peer, frame)) !== undefined) return;
+  #importRef(peer: Peer, frame: Frame, make: (frame: Frame) => void): void {
+    const isMade = ifRoom(() => {
+      make(frame);
+      return true;
+    });
+    if (isMade === true) return;
     const kept = new FrameReader(encodeFrame(frame.kind, frame));
     kept.next();
-    peer.lateKeys.set(idKey(frame.low, frame.high), () => void clusterActors.receive(peer, kept));
+    peer.lateKeys.set(idKey(frame.low, frame.high), () => make(kept));
   }
 
   /** A frame about an actor of this node. */

@@ -11,6 +11,7 @@ import { emitHeader, structsOf } from './layouts/emit.mjs';
 /** Every file that holds layouts of shared memory, as source and as built. */
 const TABLES = [
   ['packages/actors/src/layouts.ts', 'packages/actors/dist/layouts.js'],
+  ['packages/actors/src/remote/layouts.ts', 'packages/actors/dist/remote/layouts.js'],
   ['packages/app/src/store/layout.ts', 'packages/app/dist/store/layout.js'],
 ];
 

@@ -238,20 +238,6 @@ static_assert(offsetof(Relation, exits) == 72);
 static_assert(offsetof(Relation, seen) == 76);
 static_assert(offsetof(Relation, lastEvents) == 80);
 
-struct StandInHeap {
-  std::int32_t low;
-  std::int32_t high;
-  double unboundMs;
-  std::int32_t isHandedOut;
-  std::uint8_t reserved[44];
-};
-static_assert(sizeof(StandInHeap) == 64);
-static_assert(offsetof(StandInHeap, low) == 0);
-static_assert(offsetof(StandInHeap, high) == 4);
-static_assert(offsetof(StandInHeap, unboundMs) == 8);
-static_assert(offsetof(StandInHeap, isHandedOut) == 16);
-static_assert(offsetof(StandInHeap, reserved) == 20);
-
 struct SystemBlock {
   std::int32_t actorsUsed;
   std::int32_t systemActorsUsed;
@@ -459,6 +445,30 @@ static_assert(offsetof(ZeroCopyPayload, reserved) == 12);
 static_assert(offsetof(ZeroCopyPayload, ownerLow) == 16);
 static_assert(offsetof(ZeroCopyPayload, ownerHigh) == 20);
 static_assert(offsetof(ZeroCopyPayload, reservedTail) == 24);
+
+// packages/actors/src/remote/layouts.ts
+
+struct StandInHeap {
+  std::int32_t low;
+  std::int32_t high;
+  double unboundMs;
+  std::int32_t isHandedOut;
+  std::int32_t placeLow;
+  std::int32_t placeHigh;
+  std::int32_t maker;
+  std::int32_t keyDigest[4];
+  std::uint8_t reserved[16];
+};
+static_assert(sizeof(StandInHeap) == 64);
+static_assert(offsetof(StandInHeap, low) == 0);
+static_assert(offsetof(StandInHeap, high) == 4);
+static_assert(offsetof(StandInHeap, unboundMs) == 8);
+static_assert(offsetof(StandInHeap, isHandedOut) == 16);
+static_assert(offsetof(StandInHeap, placeLow) == 20);
+static_assert(offsetof(StandInHeap, placeHigh) == 24);
+static_assert(offsetof(StandInHeap, maker) == 28);
+static_assert(offsetof(StandInHeap, keyDigest) == 32);
+static_assert(offsetof(StandInHeap, reserved) == 48);
 
 // packages/app/src/store/layout.ts
 

@@ -1,5 +1,5 @@
 /**
- * Every shared-memory layout of the actor layer. No other file contains an offset.
+ * The actor layer's layouts of shared memory, with remote/layouts.ts. No others have an offset.
  *
  * LAYOUT-1: `i32` fields are touched by Atomics while more than one thread can reach them.
  * LAYOUT-2: `u32` fields are plain. In ActorBlock they belong to the thread named by `owner`, in
@@ -132,18 +132,6 @@ export const ActorBlock = struct(192, {
   ring: 'i32',
 
   heap: ['u8', ACTOR_HEAP_SIZE],
-});
-
-/** The 64 bytes of an actor that stands for one of another node. */
-export const StandInHeap = struct(64, {
-  /** That one's id in the cluster. */
-  low: 'i32',
-  high: 'i32',
-  /** Since when it stands for no actor, by the monotonic clock. Written before its phase. */
-  unboundMs: 'f64',
-  /** See remote/stand-in-marks.ts. */
-  isHandedOut: 'i32',
-  reserved: ['u8', 44],
 });
 
 /** A thread of the system: main 1, control 2, scheduler workers from 3. */
@@ -384,7 +372,6 @@ export const layouts: Readonly<Record<string, Struct>> = Object.freeze({
   GpuRefPayload,
   RdmaPayload,
   ActorBlock,
-  StandInHeap,
   ThreadBlock,
   TurnTime,
   TurnSample,

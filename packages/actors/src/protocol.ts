@@ -59,16 +59,6 @@ export interface WorkerData extends ThreadData {
   readonly death: WorkerDeath | undefined;
   /** Of all deaths so far, those that nobody has looked after. */
   readonly doubts: readonly Doubt[];
-  /** Of the threads before this one (PLACE-4). */
-  readonly keyPlaces: readonly LeftPlace[];
-}
-
-/** The stand-in that a thread has made for a key of a sharded type. */
-export interface LeftPlace {
-  readonly type: string;
-  readonly key: string;
-  readonly low: number;
-  readonly high: number;
 }
 
 /** How a worker died. */

@@ -6,18 +6,18 @@ import { isOver } from './end-of-all.js';
 import { ActorsError, requireOptions } from './errors.js';
 import { KEY_BYTES_MAX } from './limits.js';
 import { nameKey } from './names-key.js';
-import type { LeftPlace } from './protocol.js';
 import { KeyPlaces } from './remote/key-places.js';
 import type { KeyPlace } from './remote/key-places.js';
 import { keyRefMaker } from './remote/key-ref.js';
+import { LeftPlaces } from './remote/left-places.js';
 import { requestActor, requireCluster } from './remote/request.js';
 import type { ActorThread } from './thread.js';
 
-const inherited = new WeakMap<ActorThread, readonly LeftPlace[]>();
+const inherited = new WeakMap<ActorThread, LeftPlaces>();
 
 /** Before a worker's successor runs any actor (PLACE-4). */
-export function inheritKeyPlaces(thread: ActorThread, places: readonly LeftPlace[]): void {
-  inherited.set(thread, places);
+export function inheritKeyPlaces(thread: ActorThread): void {
+  inherited.set(thread, new LeftPlaces(thread));
 }
 
 class ShardedActors {
@@ -29,18 +29,16 @@ class ShardedActors {
   constructor(thread: ActorThread, name: string, behaviour: AnyBehaviour) {
     this.name = name;
     this.behaviour = behaviour;
-    this.#places = new KeyPlaces(thread, (key) => {
+    const left = inherited.get(thread);
+    this.#places = new KeyPlaces(thread, left, (key) => {
       checkKey(name, key);
       if (isOver(thread.memory))
         throw new ActorsError('ACTORS_SYSTEM_STOPPED', `key ${key} of ${name}: the system is over`);
+      const id = left?.take({ type: name, key }, thread.programFor(behaviour));
+      if (id !== undefined) return thread.makeRef(id.low, id.high);
       return requestActor(thread, behaviour, { sharded: name, key });
     });
     this.#refAt = keyRefMaker(thread, this.#places, behaviour);
-    const index = thread.programFor(behaviour);
-    for (const { type, key, low, high } of inherited.get(thread) ?? []) {
-      if (type === name && thread.behaviourOf(low, high) === index)
-        this.#places.inherit(key, thread.makeRef(low, high));
-    }
   }
 
   of(key: string): ActorRef {

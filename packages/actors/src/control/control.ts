@@ -126,7 +126,7 @@ export class Control implements SupervisedActors {
       onMainInDoubt: (reply) => parts.post({ kind: 'inDoubt', reply }),
       onOwnInDoubt: (reply) => this.#exchange?.settleInDoubt(reply),
       onOwnDoubt: (doubt) => this.#exchange?.lookAfter(doubt) ?? true,
-      keyPlacesOf: (dead) => this.#exchange?.keyPlacesOf(dead) ?? [],
+      beforeSuccession: () => this.#exchange?.catchUp(),
       onLost: (worker, text) => this.#lost(worker, text),
     });
     this.#exchange = parts.place && this.#exchangeAt(parts.place);

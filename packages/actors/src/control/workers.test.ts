@@ -81,7 +81,7 @@ function staged(seed = 0) {
     onRequest: () => undefined,
     onOwnInDoubt: () => undefined,
     onOwnDoubt: () => true,
-    keyPlacesOf: () => [],
+    beforeSuccession: () => undefined,
     onMainInDoubt: () => undefined,
     onLost: (_, text) => lost.push(text),
   });

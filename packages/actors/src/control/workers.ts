@@ -72,8 +72,8 @@ export interface WorkersParts {
   readonly onOwnInDoubt: (reply: ReplyInDoubt) => void;
   /** A dead worker was sending to an actor of the control thread. False if the doubt stays. */
   readonly onOwnDoubt: (doubt: Doubt) => boolean;
-  /** Of a thread that has died, by its index. */
-  readonly keyPlacesOf: (dead: number) => WorkerData['keyPlaces'];
+  /** A worker that has died is about to get a successor. */
+  readonly beforeSuccession: () => void;
   /** A worker has died and gets no successor. */
   readonly onLost: (worker: number, text: string) => void;
 }
@@ -148,6 +148,7 @@ export class Workers {
   #start(worker: number, death: Death | undefined): void {
     const { data, threads, entry } = this.#parts;
     const { sizes, shared, arenas, seed, askTimeoutMs, checks, outside, scheduling } = data;
+    if (death !== undefined) this.#parts.beforeSuccession();
     const workerData: WorkerData = {
       sizes,
       shared,
@@ -161,7 +162,6 @@ export class Workers {
       cpu: data.cpus[worker] ?? worker % threads.cpuCount,
       death: death && { reason: death.reason, text: death.text },
       doubts: [...this.#unsettled],
-      keyPlaces: death ? this.#parts.keyPlacesOf(workerThread(worker, this.#count)) : [],
     };
     const options = {
       name: `ganglion worker ${worker}`,

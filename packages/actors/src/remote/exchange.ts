@@ -12,7 +12,7 @@ import type { Neighbour } from '../contract/cluster.js';
 import { settleDoubt } from '../doubt.js';
 import { ActorBlock } from '../layouts.js';
 import { EXITS, RELATED, Signal } from '../phases.js';
-import type { Doubt, LeftPlace, ReplyInDoubt } from '../protocol.js';
+import type { Doubt, ReplyInDoubt } from '../protocol.js';
 import { isUnsent } from '../reply-in-doubt.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
@@ -240,11 +240,10 @@ export class Exchange {
     return isSettled;
   }
 
-  /** For the successor of a worker's thread (PLACE-4). */
-  keyPlacesOf(dead: number): readonly LeftPlace[] {
+  /** So that the successor of a worker finds all its key places (LEFT-1). */
+  catchUp(): void {
     this.#ready.catchUp();
     this.#looks.request();
-    return this.clusterActors.routes.placesOf(dead);
   }
 
   /** @throws what the seat throws if nobody can decide it */

@@ -1,9 +1,10 @@
 /** Ids as the cluster has them, for any thread. */
 import { actorId, indexOfId } from '../actor-id.js';
 import type { ActorId } from '../contract/ref.js';
-import { ActorBlock, StandInHeap, SystemBlock } from '../layouts.js';
+import { ActorBlock, SystemBlock } from '../layouts.js';
 import { CONTROL_THREAD, Phase } from '../phases.js';
 import type { ActorThread } from '../thread.js';
+import { StandInHeap } from './layouts.js';
 
 const { owner: OWNER, phase: PHASE } = ActorBlock.word;
 const NODE_SHIFT = 16;

@@ -3,16 +3,11 @@ import { expect, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { endEverybody } from '../end-of-all.js';
-import { MortalWorkers } from '../fixtures/mortal-workers.js';
 import { systemStats } from '../inspect.js';
 import { ref, reply, u32, value } from '../kinds.js';
-import type { ActorRefObject } from '../ref-object.js';
-import { inheritKeyPlaces, shardedOn } from '../sharded.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
-import type { SteppedWorker } from '../testing/stepped-worker.js';
 import type { SteppedOptions } from '../testing/stepped.js';
 import { IDLE_MS, LOOKS } from './key-places.js';
-import { LOOKS_MAX } from './ready-blocks.js';
 
 export const Tab = actor(import.meta.url, 'Tab', {
   init: (_self, _key: string) => [] as number[],
@@ -375,21 +370,6 @@ test('when the system is over, a key gets no place whose mail nobody would take'
   expect(() => tabs.of('two')).toThrow(stopped);
 });
 
-test.for([false, true])('PLACE-4: an heir gives a place back, unless it was kept: %s', async (
-  isKept,
-) => {
-  const { a, tabs, pass } = await pair();
-  const tab = tabs.of('one');
-  const { low, high } = (tab as TabRef & { use(): ActorRefObject }).use();
-  if (isKept) void tab.localId;
-  const heir = (a.workers[0] as SteppedWorker).thread;
-  inheritKeyPlaces(heir, [{ type: 'tabs', key: 'one', low, high }]);
-  await pass(IDLE_MS + 1_000);
-  shardedOn(heir, 'tabs', Tab).of('two');
-  await pass();
-  expect(heir.isAlive(low, high)).toBe(isKept);
-});
-
 test('PLACE-4: an actor that has used a key is not stolen', async () => {
   const { a, pass } = await pair({ workers: 2 });
   const payers = Array.from({ length: 9 }, () => a.spawn(0, Payer));
@@ -402,18 +382,4 @@ test('PLACE-4: an actor that has used a key is not stolen', async () => {
   a.step(0, 1);
   await pass();
   expect(paidOn).toEqual(Array.from({ length: 18 }, () => 0));
-});
-
-test('PLACE-4: a successor has the places that the control thread had not looked at', async () => {
-  const behaviours = [Tab, Waiter];
-  const threads = new MortalWorkers({ behaviours, onWake: () => undefined });
-  const options = { behaviours, threads, workers: 1, maxActors: 4_096, onWake: () => undefined };
-  const a = steppedCluster(['a'], options).system('a');
-  const [worker] = threads.of(a);
-  const count = 4 * LOOKS_MAX;
-  for (let n = 0; n < count; n++) a.spawn(0, Waiter, '').tell.addTo(`key ${n}`);
-  for (let step = 0; step < 4 * count; step++) if (worker?.hasWork === true) worker.step();
-  await worker?.terminate();
-  worker?.step();
-  expect(threads.of(a).map(({ data }) => data.keyPlaces.length)).toEqual([count]);
 });

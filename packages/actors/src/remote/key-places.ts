@@ -18,7 +18,10 @@ import type { SendCount } from '../generated/key-senders.js';
 import { waitingFor } from '../mail-account.js';
 import { Signal } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
+import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
+import { unmarkPlace } from './left-places.js';
+import type { LeftPlaces } from './left-places.js';
 import { isHandedOut, setHandedOut, unboundMs } from './stand-in-marks.js';
 
 /** So old, and without an actor for so long, a place may go. */
@@ -40,15 +43,24 @@ export interface KeyPlace {
 export class KeyPlaces implements SendCount {
   sends = 0;
   readonly #thread: ActorThread;
+  readonly #left: LeftPlaces | undefined;
   readonly #request: (key: string) => ActorRefObject;
   readonly #byKey = new Map<string, KeyPlace>();
   /** Those that were loose at the last look, in no order, and which is looked at next. */
   readonly #loose: KeyPlace[] = [];
   #next = 0;
 
-  /** @param request makes a stand-in for a key */
-  constructor(thread: ActorThread, request: (key: string) => ActorRefObject) {
+  /**
+   * @param left of all types, on a successor
+   * @param request makes a stand-in for a key, or takes the one that was left
+   */
+  constructor(
+    thread: ActorThread,
+    left: LeftPlaces | undefined,
+    request: (key: string) => ActorRefObject,
+  ) {
     this.#thread = thread;
+    this.#left = left;
     this.#request = request;
   }
 
@@ -63,11 +75,6 @@ export class KeyPlaces implements SendCount {
     return this.find(key) ?? this.#make(key);
   }
 
-  /** Takes over one of a thread that has died (PLACE-4). */
-  inherit(key: string, standIn: ActorRefObject): void {
-    this.#add(key, standIn, -Infinity);
-  }
-
   /** See PLACE-2. */
   keep(place: KeyPlace): void {
     if (place.state === 'kept') return;
@@ -78,42 +85,45 @@ export class KeyPlaces implements SendCount {
   #make(key: string): KeyPlace {
     const madeMs = this.#thread.coarseMs || this.#thread.clock.monotonicMs();
     // First, so that a node without room has some again soon.
-    const looks = this.sends > 0 ? 0 : Math.min(LOOKS, this.#loose.length);
-    for (let look = 0; look < looks; look++) this.#look(madeMs);
-    return this.#add(key, this.#request(key), madeMs);
-  }
-
-  #add(key: string, standIn: ActorRefObject, madeMs: number): KeyPlace {
+    if (this.sends === 0) this.#lookAtSome(madeMs);
+    const standIn = this.#request(key);
     const place: KeyPlace = { key, standIn, madeMs, state: 'loose', ref: undefined };
     this.#byKey.set(key, place);
     this.#loose.push(place);
     return place;
   }
 
+  #lookAtSome(nowMs: number): void {
+    const looks = Math.min(LOOKS, this.#loose.length);
+    for (let look = 0; look < looks; look++) this.#look(nowMs);
+    for (let look = 0; look < LOOKS; look++) this.#left?.look((id) => this.#giveBack(id, nowMs));
+  }
+
   #look(nowMs: number): void {
     const loose = this.#loose;
     if (this.#next === 0) this.#next = loose.length;
     const place = loose[--this.#next];
-    if (place.state === 'loose' && nowMs - place.madeMs >= IDLE_MS) this.#giveBack(place, nowMs);
+    if (place.state === 'loose' && nowMs - place.madeMs >= IDLE_MS) {
+      if (isHandedOut(this.#thread, place.standIn.low)) place.state = 'kept';
+      else if (this.#giveBack(place.standIn, nowMs)) place.state = 'givenBack';
+      if (place.state === 'givenBack') this.#byKey.delete(place.key);
+    }
     if (place.state === 'loose') return;
     loose[this.#next] = loose[loose.length - 1];
     loose.pop();
   }
 
-  /** Unless a rule says no. */
-  #giveBack(place: KeyPlace, nowMs: number): void {
+  /** False if a rule says no. */
+  #giveBack(standIn: IdWords, nowMs: number): boolean {
     const thread = this.#thread;
-    const { low, high } = place.standIn;
-    if (isHandedOut(thread, low)) place.state = 'kept';
-    else if (this.#isIdle(place.standIn, nowMs)) {
-      place.state = 'givenBack';
-      this.#byKey.delete(place.key);
-      thread.mail.notices.signal(low, high, Signal.end);
-    }
+    if (isHandedOut(thread, standIn.low) || !this.#isIdle(standIn, nowMs)) return false;
+    unmarkPlace(thread, standIn);
+    thread.mail.notices.signal(standIn.low, standIn.high, Signal.end);
+    return true;
   }
 
   /** In this order: mail leaves only for an actor that runs, whose end is dated before it shows. */
-  #isIdle({ low, high }: ActorRefObject, nowMs: number): boolean {
+  #isIdle({ low, high }: IdWords, nowMs: number): boolean {
     const thread = this.#thread;
     if (waitingFor(thread, indexOfId(low)) > 0 || thread.waits.isFor(low, high)) return false;
     return !thread.isRunning(low, high) && nowMs - unboundMs(thread, low) >= IDLE_MS;

@@ -1,10 +1,9 @@
 /** Whom the reference to one key asks for its actor, and when. */
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, test } from 'vitest';
-import { ActorBlock } from '../layouts.js';
-import { Signal } from '../phases.js';
 import { epochFields } from './frame.js';
 import type { Frame } from './frame.js';
+import { StandInHeap } from './layouts.js';
 import type { Peer, StandIn } from './peer.js';
 import type { ActorRequest } from './request.js';
 import { shardOf } from './shard-map.js';
@@ -22,9 +21,9 @@ const WANTED = { sharded: 'rooms', name: 'key', maker: 3 } as ActorRequest;
 function scene() {
   const { clock, timers, run } = virtualTime();
   const asked: string[] = [];
-  const words = new Int32Array(ActorBlock.size / 4);
+  const words = new Int32Array(StandInHeap.size / 4);
   const routes = new ShardRoutes({
-    thread: { timers, words, blockOf: () => 0, memory: { heapWordOf: () => 0 } },
+    thread: { timers, words, memory: { heapWordOf: () => 0 } },
     standIns: { hasMail: () => true },
     end: () => asked.push('ended'),
     unbind: () => asked.push('unbound'),
@@ -40,7 +39,7 @@ function scene() {
     routes.lost(standIn, missing(reason, 'no'));
     return run(ms);
   };
-  return { routes, standIn, asked, refuse, words };
+  return { routes, standIn, asked, refuse };
 }
 
 test('a holder that is full is asked ever more seldom, another soon again', async () => {
@@ -89,14 +88,4 @@ test('SHARD-4: an actor that has ended for its module is one like any other', ()
   standIn.actor = { low: 7, high: 0 };
   expect(routes.lost(standIn, missing('behaviourUnknown', ''))).toBe(true);
   expect(asked).toEqual(['b 0', 'unbound']);
-});
-
-test('PLACE-4: a thread leaves its own places, and none that it has given back', () => {
-  const { routes, standIn, words } = scene();
-  expect([routes.placesOf(3), routes.placesOf(4)]).toEqual([[{ type: 'rooms', key: 'key' }], []]);
-  words[ActorBlock.word.signals] = Signal.end;
-  expect(routes.placesOf(3)).toEqual([]);
-  words.fill(0);
-  routes.givenBack(standIn);
-  expect(routes.placesOf(3)).toEqual([]);
 });

@@ -10,13 +10,11 @@
  * SHARD-6: a reference that goes to another node names the key there, not the actor.
  */
 import { idKey } from '../actor-id.js';
-import { ActorBlock } from '../layouts.js';
-import { Signal } from '../phases.js';
-import type { LeftPlace } from '../protocol.js';
 import type { ActorThread } from '../thread.js';
 import { decodeUtf8 } from '../utf8.js';
 import { epochIn, FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
+import { markPlace } from './left-places.js';
 import type { Peer, StandIn } from './peer.js';
 import type { ActorRequest } from './request.js';
 import type { Requests } from './requests.js';
@@ -72,8 +70,6 @@ export class ShardRoutes {
   /** By type; its shards by their number. */
   readonly #types = new Map<string, readonly Route[]>();
   readonly #targets = new Map<StandIn, Target>();
-  /** The thread that has made one; none of those that other nodes have sent. */
-  readonly #makers = new Map<StandIn, number>();
   /** Those whose actor a holder was asked for. */
   readonly #asked = new Set<StandIn>();
 
@@ -84,19 +80,7 @@ export class ShardRoutes {
   /** A thread here has a reference to the actor of a key. */
   want(standIn: StandIn, { sharded = '', name = '', maker }: ActorRequest): void {
     this.#adopt(standIn, sharded, name);
-    this.#makers.set(standIn, maker);
-  }
-
-  /** Those of a thread that has died, the oldest first; not one that it was giving back. */
-  placesOf(dead: number): readonly LeftPlace[] {
-    const { thread } = this.#parts;
-    return [...this.#makers].flatMap(([standIn, maker]) => {
-      const { low, high } = standIn;
-      const signals = Atomics.load(thread.words, thread.blockOf(low) + ActorBlock.word.signals);
-      if (maker !== dead || (signals & Signal.end) !== 0) return [];
-      const [type, key] = keyOf(this.textOf(standIn) as string); // it has both or neither
-      return [{ type, key, low, high }];
-    });
+    markPlace(this.#parts.thread, standIn, maker, { type: sharded, key: name });
   }
 
   /** That thread has given it back (PLACE-1). It ends, unless it was handed out since. */
@@ -216,7 +200,6 @@ export class ShardRoutes {
     standIns.delete(standIn);
     if (standIns.size === 0) route.targets.delete(key);
     this.#targets.delete(standIn);
-    this.#makers.delete(standIn);
   }
 
   /** Undefined for a number that is no shard's. */

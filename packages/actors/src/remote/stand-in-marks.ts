@@ -3,8 +3,8 @@
  * (key-places.ts).
  */
 import { indexOfId } from '../actor-id.js';
-import { StandInHeap } from '../layouts.js';
 import type { ActorThread } from '../thread.js';
+import { StandInHeap } from './layouts.js';
 
 /** Its id was read, is in a returned letter, or is for a key that another node has sent. */
 export function setHandedOut(thread: ActorThread, low: number, isOut: boolean): void {

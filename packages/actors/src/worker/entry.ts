@@ -61,7 +61,7 @@ const parts = {
   runQueue,
 };
 const thread = threadFor(parts, { tracer, worker }, (event) => post({ kind: 'event', event }));
-inheritKeyPlaces(thread, data.keyPlaces);
+if (data.death !== undefined) inheritKeyPlaces(thread);
 const traced = thread instanceof TracedThread ? thread : undefined;
 const calls = new HandlerCalls(thread, worker, (requests) => post({ kind: 'requests', requests }));
 const scheduler = new Scheduler(

@@ -1,6 +1,7 @@
 /** The stop of a node whose worker does nothing, and to which the test plays another. */
 import { expect, test, vi } from 'vitest';
 import type { ActorRef } from '../contract/ref.js';
+import { countDeadLetters } from '../dead-letters.js';
 import { far, fillHeap, Link, Total } from '../fixtures/near-node.js';
 import { CONTROL_THREAD } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
@@ -111,6 +112,23 @@ test.for(['not found', 'paused'])('DRAIN-3: asks fail whose actor is %s', async 
   expect(link.last(FrameKind.reply).payload[0]).toBe(failedOutcome('ACTORS_UNREACHABLE', '')[1][0]);
   drainInbox(system.main);
   expect(await own).toMatchObject({ code: 'ACTORS_SYSTEM_STOPPED' });
+});
+
+test('DRAIN-3: mail that waits for a silent node is refused, not left behind', async () => {
+  const { system, link, control, pass } = scene();
+  const total = system.spawnOn('far', Total);
+  await pass(5);
+  link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+  link.handler?.changed({ id: 'far', number: far(7).high >>> 16, state: 'suspect' });
+  link.handler?.changed({ id: 'third', number: 9, state: 'alive' });
+  link.isFull = true;
+  total.tell.add({ by: 0 });
+  await pass(1);
+  for (const by of [1, 2, 3]) total.tell.add({ by });
+  await pass(5);
+  control.post({ kind: 'stop' });
+  await pass(100);
+  expect(countDeadLetters(system.memory).notDelivered).toBe(3);
 });
 
 test('DRAIN-1: mail that waits for room in a stand-in holds up a leave', async () => {

@@ -61,10 +61,11 @@ export class StandIns {
       standIn.actor === undefined && standIn.peer.state === 'alive' && this.hasMail(standIn));
   }
 
-  /** Those whose mail waits for an actor, or for room at it. */
+  /** Those whose mail waits for an actor, for room at it, or for a silent node. */
   get stuck(): readonly StandIn[] {
-    return [...this.#byIndex.values()].filter((standIn) => this.hasMail(standIn) &&
-      (standIn.actor === undefined || standIn.isPaused || standIn.isMoving));
+    return [...this.#byIndex.values()].filter((standIn) => this.hasMail(standIn) && (
+      standIn.actor === undefined || standIn.isPaused || standIn.isMoving ||
+      standIn.peer.state !== 'alive'));
   }
 
   hasMail({ index }: StandIn): boolean {

@@ -1,6 +1,5 @@
 /** References that pass through a third node, and mail of a node that goes. */
 import { expect, test } from 'vitest';
-import { idKey } from '../actor-id.js';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { countDeadLetters } from '../dead-letters.js';
@@ -11,10 +10,6 @@ import { child, supervisor } from '../supervisor-spec.js';
 import type { SteppedEnd } from '../testing/end.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
-import type { Frame } from './frame.js';
-import { HandOns } from './hand-ons.js';
-import type { HandOnsParts } from './hand-ons.js';
-import type { Peer } from './peer.js';
 
 export const Tally = actor(import.meta.url, 'Tally', {
   state: { count: u32 },
@@ -385,21 +380,29 @@ test('BOND-4: a link to a name ends on both nodes when another behaviour gets it
   expect([keeper.alive, tally.alive]).toEqual([false, true]);
 });
 
+/** Ends a taker's `wait`. */
+let goOn: () => void = () => undefined;
+
 /** Keeps a reference that has come in a value. */
 export const Taker = actor(import.meta.url, 'Taker', {
   init: (): { tally?: ActorRef<typeof Tally> } => ({}),
-  messages: { take: reply(value<ActorRef<typeof Tally>>(), u32), count: reply(u32) },
+  messages: {
+    take: reply(value<ActorRef<typeof Tally>>(), u32), count: reply(u32), wait: {}, rest: {},
+  },
   receive: {
     take: ({ state }, message) => {
       state.tally = message.value;
       message.reply(0);
     },
     count: async ({ state }, message) => message.reply(await state.tally?.ask.get() ?? 0),
+    wait: () => new Promise<void>((resolve) => void (goOn = resolve)),
+    rest: () => undefined,
   },
 });
 
-test('HAND-ON-1: a reference outlives its giver, though it found no room at first', async () => {
-  const options = { behaviours: [Tally, Taker], workers: 1, maxActors: 16 };
+/** a has asked b, which is silent, for an actor; c has no room for a reference to it. */
+async function crowded() {
+  const options = { behaviours: [Tally, Taker], workers: 1, maxActors: 16, mailboxCapacity: 16 };
   const nodes = steppedCluster(['a', 'b', 'c'], options);
   const [a, c] = [nodes.system('a'), nodes.system('c')];
   const own = c.spawn(0, Taker);
@@ -409,11 +412,21 @@ test('HAND-ON-1: a reference outlives its giver, though it found no room at firs
   const length = 16 - systemStats(c.main).actors.used;
   const fillers = Array.from({ length }, () => c.spawn(0, Tally));
   nodes.change('b', 'suspect');
-  const tally = a.spawnOn('b', Tally, { count: 5 });
+  return {
+    nodes, own, taker,
+    tally: a.spawnOn('b', Tally, { count: 5 }),
+    makeRoom: (): Promise<void> => {
+      for (const filler of fillers) filler.tell.end();
+      return pass(nodes, 100);
+    },
+  };
+}
+
+test('HAND-ON-1: a reference outlives its giver, though it found no room at first', async () => {
+  const { nodes, own, taker, tally, makeRoom } = await crowded();
   await expect(settled(nodes, taker.ask.take(tally)))
     .rejects.toMatchObject({ code: 'ACTORS_ACTORS_EXHAUSTED' });
-  for (const filler of fillers) filler.tell.end();
-  await pass(nodes, 100);
+  await makeRoom();
   await settled(nodes, taker.ask.take(tally));
   nodes.change('b', 'alive');
   await nodes.settle();
@@ -421,9 +434,20 @@ test('HAND-ON-1: a reference outlives its giver, though it found no room at firs
   expect(await settled(nodes, own.ask.count())).toBe(5);
 });
 
-test('HAND-ON-2: no stand-in is made late for a reference whose actor was told already', () => {
-  const frame = { low: 7, high: 0 } as Frame;
-  const lateKeys = new Map([[idKey(frame.low, frame.high), () => undefined]]);
-  new HandOns({} as HandOnsParts).resolved({ keys: new Map(), lateKeys } as Peer, frame);
-  expect(lateKeys.size).toBe(0);
+test('HAND-ON-1: also if its message has waited until its actor was told', async () => {
+  const { nodes, own, taker, tally, makeRoom } = await crowded();
+  taker.tell.wait();
+  for (let n = 0; n < 32; n++) {
+    taker.tell.rest();
+    await nodes.settle();
+  }
+  const taken = taker.ask.take(tally);
+  await nodes.settle();
+  nodes.change('b', 'alive');
+  await makeRoom();
+  goOn();
+  await pass(nodes, 100);
+  await taken;
+  nodes.change('a', 'gone');
+  expect(await settled(nodes, own.ask.count())).toBe(5);
 });

@@ -83,9 +83,7 @@ export class HandOns {
   /** That node knows the actor now, or that there is none. */
   resolved(giver: Peer, frame: Frame): void {
     const { strangers, end } = this.#parts;
-    const key = idKey(frame.low, frame.high);
-    const standIn = giver.keys.get(key);
-    giver.lateKeys.delete(key);
+    const standIn = giver.keys.get(idKey(frame.low, frame.high));
     if (standIn === undefined || !this.#taken.has(standIn) || standIn.actor !== undefined) return;
     if (frame.fromLow === 0) end(standIn, { ...exitOf(frame), incarnation: undefined });
     else strangers.bind(standIn, { low: frame.fromLow, high: frame.fromHigh });

@@ -107,7 +107,7 @@ export class Reception {
       case FrameKind.unresolved:
         this.#importRef(peer, frame, (unresolved) => parts.handOns.take(peer, unresolved));
         return;
-      case FrameKind.resolved: parts.handOns.resolved(peer, frame); return;
+      case FrameKind.resolved: this.#resolveRef(peer, frame); return;
       case FrameKind.tether: parts.tethers.receive(peer, frame); return;
       case FrameKind.letter:
       case FrameKind.watch:
@@ -142,9 +142,21 @@ export class Reception {
       return true;
     });
     if (isMade === true) return;
-    const kept = new FrameReader(encodeFrame(frame.kind, frame));
-    kept.next();
+    const kept = copyOf(frame);
     peer.lateKeys.set(idKey(frame.low, frame.high), () => make(kept));
+  }
+
+  /** A message with a reference that has no stand-in yet may still wait for room. */
+  #resolveRef(peer: Peer, frame: Frame): void {
+    const { handOns } = this.#parts;
+    const key = idKey(frame.low, frame.high);
+    const make = peer.lateKeys.get(key);
+    if (make === undefined) return handOns.resolved(peer, frame);
+    const kept = copyOf(frame);
+    peer.lateKeys.set(key, () => {
+      make();
+      handOns.resolved(peer, kept);
+    });
   }
 
   /** A frame about an actor of this node. */
@@ -184,4 +196,11 @@ export class Reception {
       if (standIn !== undefined) end(standIn, missing('noActor', `node ${to} is out of reach`));
     }
   }
+}
+
+/** One that outlasts the bytes that it has come in. */
+function copyOf(frame: Frame): Frame {
+  const copy = new FrameReader(encodeFrame(frame.kind, frame));
+  copy.next();
+  return copy;
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { etcd } from '@ganglion/distribution';
 import { nodeRuntime } from '@ganglion/runtime';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { inRoot } from '../bootstrap/paths.mjs';
 import { capabilities } from '../test/capabilities.mjs';
 import { quickElections, startEtcd } from './etcd-servers.mjs';
@@ -105,6 +105,8 @@ describe.skipIf(!present.includes('etcd'))('etcd()', () => {
       code: 'DISTRIBUTION_ETCD_UNREACHABLE',
       message: expect.stringMatching(`^no endpoint of etcd answers: ${endpoints[0]}: .*${reason}`),
     });
+    vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0'); // which changes nothing
+    onTestFinished(() => void vi.unstubAllEnvs());
     await expect(node({ endpoints })).rejects.toMatchObject(failure('self-signed certificate'));
     const tls = { ca: readFileSync(cert) };
     await expect(node({ endpoints, tls })).rejects.toMatchObject(failure('certificate'));

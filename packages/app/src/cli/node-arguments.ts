@@ -88,15 +88,20 @@ function linesOf(file: string): readonly string[] {
   if (typeof given !== 'object' || given === null || Array.isArray(given)) {
     throw usage(`--config ${file} must hold an object with options by name`);
   }
-  return Object.entries(given).flatMap(([name, value]) => {
-    if (value === true) return [`--${name}`];
-    if (value === false) return [];
-    const parts: readonly unknown[] = [value].flat();
-    if (parts.some((part) => typeof part === 'object')) {
-      throw usage(`--config ${file}: ${name} must be a text, a number or a list of them`);
-    }
-    return parts.length === 0 ? [] : [`--${name}=${beside(file, name, parts.join(','))}`];
-  });
+  return Object.entries(given).flatMap(([name, value]) => lineOf(file, name, value));
+}
+
+/** No field is passed over: that may be the one of the secret. */
+function lineOf(file: string, name: string, value: unknown): readonly string[] {
+  if (name === 'config' || !Object.hasOwn(OPTIONS, name))
+    throw usage(`--config ${file}: a file has no option ${JSON.stringify(name)}`);
+  if (value === true) return [`--${name}`];
+  if (value === false && OPTIONS[name as Name].type === 'boolean') return [];
+  const parts: readonly unknown[] = [value].flat();
+  if (parts.length === 0 && name === 'join') return [];
+  if (parts.length === 0 || parts.some((part) => !['string', 'number'].includes(typeof part)))
+    throw usage(`--config ${file}: ${name} must be a text, a number or a list of them`);
+  return [`--${name}=${beside(file, name, parts.join(','))}`];
 }
 
 /** Before a list is taken apart: a password may have a comma. */
@@ -132,6 +137,7 @@ function requireAddress(name: Name, address: string, listen: string): void {
 /** A node would ask a mistyped one for as long as it may wait. */
 function seedsOf(join: string, listen: string): readonly string[] {
   const seeds = join.split(',').map((seed) => seed.trim()).filter((seed) => seed !== '');
+  if (join !== '' && seeds.length === 0) throw usage('--join names no address');
   const scheme = schemeOf(listen);
   for (const seed of seeds) {
     if (schemeOf(seed) !== scheme)

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 
-import { chainOf, requireHandshake, requireInDate, warnOfExpiry } from './certificates.js';
+import { requireAccepted, warnOfExpiry } from './certificates.js';
 import type { TlsFiles } from './credentials.js';
 import { makePart } from './part.js';
 import type { PartContext } from './part.js';
@@ -13,17 +13,16 @@ import { tcp, ws } from './transport.js';
 
 const pathOf = (name: string): string =>
   fileURLToPath(new URL(`../../../runtime/src/fixtures/certificates/${name}`, import.meta.url));
+const read = (name: string): string => readFileSync(pathOf(`${name}.pem`), 'utf8');
 const [member, authority, stranger, serverOnly, clientOnly] =
-  ['member', 'authority', 'stranger', 'server-only', 'client-only']
-    .map((name) => readFileSync(pathOf(`${name}.pem`), 'utf8'));
+  ['member', 'authority', 'stranger', 'server-only', 'client-only'].map(read);
+const [leaf, middle, ended, root] = ['leaf', 'middle', 'middle-ended', 'root'].map(read);
 const key = readFileSync(pathOf('member.key'), 'utf8');
 const FILES: TlsFiles = {
   certificateFile: pathOf('member.pem'),
   keyFile: pathOf('member.key'),
   authorityFile: pathOf('authority.pem'),
 };
-
-const pemsOf = (chain: readonly X509Certificate[]): string[] => chain.map(String);
 
 function nodeAt(date: string, listen = 'tcp://10.0.0.1:1') {
   const { clock, timers, advance } = virtualTime({ wallOriginMs: Date.parse(date) });
@@ -43,7 +42,7 @@ it.each([null, false, '', 0])('tls: %j is no way to listen without a credential'
 it.each([
   [{ crlFile: 'list' }, 'tls has no option crlFile'],
   [{ keyFile: undefined }, 'tls needs the option keyFile'],
-  [{ authorityFile: pathOf('stranger.pem') }, 'whose key is not in the authority file'],
+  [{ authorityFile: pathOf('stranger.pem') }, 'to a root in the authority file'],
   [
     { certificateFile: pathOf('server-only.pem'), authorityFile: pathOf('server-only.pem') },
     'no node would accept the certificate',
@@ -62,36 +61,29 @@ it('a transport is made within the dates of its certificate, late with a warning
   expect(nodes.map(({ warnings }) => warnings.length)).toEqual([0, 0, 1, 0]);
 });
 
-it('a chain ends with the authority that has signed it, of all that are trusted', () => {
+const pathWith = async (certificate: string, trusted: string): Promise<string[]> =>
+  (await requireAccepted({ certificate, key, authority: trusted }, Date.parse('2030'))).map(String);
+
+it('a certificate depends on its signers up to the root, and on no others', async () => {
   const trusted = authority.replaceAll(' CERTIFICATE', ' TRUSTED CERTIFICATE');
-  expect(pemsOf(chainOf(member, stranger + trusted))).toEqual([member, authority]);
-  expect(pemsOf(chainOf(member + authority, authority))).toEqual([member, authority]);
-  expect(pemsOf(chainOf(serverOnly + member, authority))).toEqual([serverOnly, member, authority]);
-  // These two have one key.
-  expect(pemsOf(chainOf(serverOnly, serverOnly + member))).toEqual([serverOnly, member]);
-  expect(() => chainOf(member, stranger))
-    .toThrow(/^the certificate is signed by CN=.*, whose key is not in the authority file$/);
-});
-
-it('a damaged certificate is named by its file and place', () => {
-  expect(() => chainOf(member, authority + stranger.replace(/\n.*\n/, '\n')))
-    .toThrow(/^certificate 2 of the authority file is damaged$/);
-});
-
-it('each certificate of a chain is refused before and after its dates', () => {
-  const chain = [member, serverOnly].map((pem) => new X509Certificate(pem));
-  const at = (wallMs: number) => (): void => requireInDate(chain, wallMs);
-  expect(at(Date.parse('2110'))).not.toThrow();
-  expect(at(Date.parse('2020') - 1)).toThrow('is valid from Jan  1 00:00:00 2020 GMT to');
-  expect(at(Date.parse('2110') + 1)).toThrow(/^the certificate of CN=server is .* and not now$/);
+  expect(await pathWith(member, stranger + trusted)).toEqual([member, authority]);
+  expect(await pathWith(member + ended + authority, authority)).toEqual([member, authority]);
+  for (const [chain, roots] of [[leaf + ended + middle, root], [leaf, middle + root]])
+    expect(await pathWith(chain, roots)).toEqual([leaf, middle, root]);
 });
 
 it.each([
   ['only listens', serverOnly, serverOnly, /INVALID_PURPOSE; it needs both usages/],
   ['only connects', clientOnly, clientOnly, /INVALID_PURPOSE; it needs both usages/],
-  ['has a signer\'s behind it', serverOnly + authority, authority, /handshake with itself fails/],
+  ['has a root behind it that is not its own', leaf + authority, authority, /no chain leads/],
+  ['has no root', leaf, middle, /signed by CN=middle, from which no chain leads to a root/],
+  ['has a signer that has ended', leaf + ended, root, /CN=middle is valid .* 2021 GMT, and not/],
+  [
+    'has a damaged authority', member, authority + stranger.replace(/\n.*\n/, '\n'),
+    /^certificate 2 of the authority file is damaged$/,
+  ],
 ])('a certificate is refused that %s', async (_what, certificate, trusted, message) => {
-  await expect(requireHandshake({ certificate, key, authority: trusted })).rejects.toThrow(message);
+  await expect(pathWith(certificate, trusted)).rejects.toThrow(message);
 });
 
 it('the first end in a chain is told once before, and once when it has come', () => {

@@ -17,10 +17,7 @@ const PEM = /-----BEGIN (TRUSTED )?CERTIFICATE-----[^-]+-----END (TRUSTED )?CERT
 const LOOK_MS = 10_000;
 /** Of a certificate's life, at its end. */
 const WARNED_PART = 0.1;
-const ADVICE: Readonly<Record<string, string>> = {
-  INVALID_PURPOSE: 'it needs both usages, serverAuth and clientAuth, and its signers that of a CA',
-  UNABLE_TO_GET_ISSUER_CERT: 'the authority file must have the root',
-};
+const USAGES = 'it needs both usages, serverAuth and clientAuth, and its signers that of a CA';
 
 /** @throws AppError APP_OPTION_INVALID */
 function certificatesIn(file: string, pem: string): readonly X509Certificate[] {
@@ -38,24 +35,30 @@ function inOneLine(name: string | undefined): string {
 }
 
 /**
- * The node's certificate, and those that it depends on. Both texts may have several: a chain, and
- * the authorities before and after a change. Of two with one key, the one that lasts counts.
- * @throws AppError APP_OPTION_INVALID
+ * From the node's certificate to a root that it trusts, if there is a way. Both files may have
+ * several issues of one signer, and some that are not needed: of two, the one that lasts counts.
  */
-export function chainOf(certificate: string, authority: string): readonly X509Certificate[] {
-  const chain = certificatesIn('certificate', certificate);
-  const trusted = certificatesIn('authority', authority)
-    .toSorted((one, other) => Date.parse(other.validTo) - Date.parse(one.validTo));
-  for (const [place, own] of chain.entries()) {
-    const signer = trusted.find(({ publicKey }) => own.verify(publicKey));
-    if (signer !== undefined) return [...chain.slice(0, place + 1), signer];
-  }
-  const issuer = inOneLine(chain.at(-1)?.issuer);
-  throw invalid(`the certificate is signed by ${issuer}, whose key is not in the authority file`);
+function pathOf(
+  [own, ...intermediates]: readonly X509Certificate[],
+  trusted: readonly X509Certificate[],
+): readonly X509Certificate[] | undefined {
+  const unseen = new Set([...trusted, ...intermediates]
+    .toSorted((one, other) => Date.parse(other.validTo) - Date.parse(one.validTo)));
+  const from = (signed: X509Certificate): readonly X509Certificate[] | undefined => {
+    if (trusted.includes(signed) && signed.issuer === signed.subject) return [signed];
+    for (const signer of unseen) {
+      if (signer.subject !== signed.issuer || !signed.verify(signer.publicKey)) continue;
+      unseen.delete(signer);
+      const rest = from(signer);
+      if (rest !== undefined) return [signed, ...rest];
+    }
+    return undefined;
+  };
+  return from(own);
 }
 
 /** @throws AppError APP_OPTION_INVALID */
-export function requireInDate(chain: readonly X509Certificate[], wallMs: number): void {
+function requireInDate(chain: readonly X509Certificate[], wallMs: number): void {
   for (const { subject, validFrom, validTo } of chain) {
     if (wallMs >= Date.parse(validFrom) && wallMs <= Date.parse(validTo)) continue;
     const whose = `the certificate of ${inOneLine(subject)}`;
@@ -63,31 +66,49 @@ export function requireInDate(chain: readonly X509Certificate[], wallMs: number)
   }
 }
 
-/**
- * Has the node shake hands with itself, in memory: it connects to others and is connected to.
- * @throws AppError APP_OPTION_INVALID
- */
-export async function requireHandshake(texts: MutualTlsOptions): Promise<void> {
+/** Has the node shake hands with itself, in memory. Gives the code of what fails, if anything. */
+async function handshakeFault(texts: MutualTlsOptions): Promise<string | undefined> {
   const { certificate: cert, key, authority: ca } = texts;
   const own = { cert, key, ca, minVersion: 'TLSv1.3', rejectUnauthorized: false } as const;
   const [near, far] = duplexPair();
   const server = createServer({ ...own, requestCert: true });
   const client = connect({ ...own, socket: near, checkServerIdentity: () => undefined });
-  const fault = await new Promise<unknown>((resolve) => {
+  const fault = await new Promise<Error | string | undefined>((resolve) => {
     const fail = ({ code }: NodeJS.ErrnoException): void => resolve(code ?? 'an error');
     client.on('error', fail);
     server.on('tlsClientError', fail).on('secureConnection', (accepted: TLSSocket) => {
       accepted.on('error', fail);
-      resolve(client.authorizationError ?? accepted.authorizationError ?? undefined);
+      resolve(client.authorizationError ?? accepted.authorizationError);
     });
     server.emit('connection', far);
   });
   client.destroy();
   far.destroy();
-  if (fault === undefined) return;
-  const advice = ADVICE[String(fault)];
+  return fault?.toString();
+}
+
+/**
+ * TLS decides, at both ends of a connection; what is looked at here only says why.
+ * @returns the node's certificate, and those that it depends on
+ * @throws AppError APP_OPTION_INVALID
+ */
+export async function requireAccepted(
+  texts: MutualTlsOptions,
+  wallMs: number,
+): Promise<readonly X509Certificate[]> {
+  const chain = certificatesIn('certificate', texts.certificate);
+  const own = chain.slice(0, 1);
+  const path = pathOf(chain, certificatesIn('authority', texts.authority));
+  requireInDate(own, wallMs);
+  const fault = await handshakeFault(texts);
+  if (fault === undefined) return path ?? own;
+  if (path === undefined) {
+    throw invalid(`the certificate is signed by ${inOneLine(chain[0].issuer)}, ` +
+      'from which no chain leads to a root in the authority file');
+  }
+  requireInDate(path, wallMs);
   const text = `no node would accept the certificate: a handshake with itself fails with ${fault}`;
-  throw invalid(advice === undefined ? text : `${text}; ${advice}`);
+  throw invalid(fault === 'INVALID_PURPOSE' ? `${text}; ${USAGES}` : text);
 }
 
 /** Warns once before the first of a chain ends, and once when it has. */

@@ -33,9 +33,10 @@ async function tlsOf(files: Partial<TlsFiles>): Promise<EtcdTls> {
   requireKnown('tls', files, TLS_FILES);
   const { certificateFile, keyFile, authorityFile } = files;
   return {
-    ...(certificateFile && { cert: await readCredential('certificate', certificateFile) }),
-    ...(keyFile && { key: await readCredential('key', keyFile) }),
-    ...(authorityFile && { ca: await readCredential('authority', authorityFile) }),
+    ...(certificateFile !== undefined &&
+      { cert: await readCredential('certificate', certificateFile) }),
+    ...(keyFile !== undefined && { key: await readCredential('key', keyFile) }),
+    ...(authorityFile !== undefined && { ca: await readCredential('authority', authorityFile) }),
   };
 }
 
@@ -46,8 +47,9 @@ export const etcd: PartFactory<'consensus', EtcdPartOptions> =
     // Now: `consensus` is called when the node has joined, or founded, a cluster.
     const resolved = resolveEtcdOptions({
       ...rest, id, clock, timers, founders: [], prefix: `${prefix}/${ANY_CLUSTER}`,
-      ...(tls && { tls: await tlsOf(tls) }),
-      ...(passwordFile && { password: await readCredential('password', passwordFile) }),
+      ...(tls !== undefined && { tls: await tlsOf(tls) }),
+      ...(passwordFile !== undefined &&
+        { password: await readCredential('password', passwordFile) }),
     });
     return {
       consensus: ({ cluster, founders }) =>

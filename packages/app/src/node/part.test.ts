@@ -39,6 +39,8 @@ it('devices are those that the drivers find', async () => {
 
 it.each<[string | RegExp, NodePart<keyof PartProducts>]>([
   ['no device of rocm: its driver finds none', gpus({ backends: ['rocm'], native })],
+  ['the options of tls are null', etcd({ endpoints: ['https://a:1'], tls: null as never })],
+  ['the authority file', etcd({ endpoints: ['https://a:1'], tls: { authorityFile: '' } })],
   ['were both given', tcp({ tls, secretFile: 's' })],
   [/^the certificate file cannot be read: ENOENT$/, tcp({ tls })],
   ['threshold is 0', swim({ detector: phiAccrual({ threshold: 0 }) })],

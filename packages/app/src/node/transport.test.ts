@@ -27,7 +27,8 @@ it('an address that other machines reach needs a secret', async () => {
   writeFileSync(secret, 'a secret of many bytes\n');
   const local = ['tcp://127.0.0.1:1', 'ws://localhost:1', 'tcp://LOCALHOST:1', 'tcp://[::1]:1'];
   for (const listen of [...local, 'unix:/x']) await transportOf(placeOf(node(listen)));
-  for (const listen of ['tcp://10.0.0.1:1', 'ws://10.0.0.1:1', 'tcp://127.example.org:1']) {
+  const names = ['tcp://127.example.org:1', 'ws://127.0.0.1.:1'];
+  for (const listen of ['tcp://10.0.0.1:1', 'ws://10.0.0.1:1', ...names]) {
     await expect(transportOf(placeOf(node(listen)))).rejects.toThrow('so the node needs a secret');
     await transportOf(placeOf(node(listen.replace('ws:', 'wss:'), secret)));
   }
@@ -111,6 +112,13 @@ it('a secret that is short or not there is refused, and not shown', async () => 
     .rejects.toThrow('the secret file cannot be read');
 });
 
+it('a secret that is no text has the bytes of its file', async () => {
+  const secret = join(folder, 'secret');
+  writeFileSync(secret, new Uint8Array(6).fill(0xff));
+  await expect(transportOf(placeOf(node('tcp://127.0.0.1:1', secret))))
+    .rejects.toThrow('the secret has 6 bytes');
+});
+
 it('a secret that a Unix socket would not ask for is refused', async () => {
   const secret = join(folder, 'secret');
   writeFileSync(secret, 'a secret of many bytes');
@@ -128,6 +136,23 @@ it.each([[null], [{}], [[['a']]], [[null]]])('a configured %j is refused', (valu
   writeFileSync(file, JSON.stringify({ id: 'a', join: value }));
   expect(() => parseNodeArguments(['node', '--config', file]))
     .toThrow('join must be a text, a number or a list of them');
+});
+
+it.each([
+  [{ config: 'base.json' }, 'has no option "config"'],
+  [{ '': true, 'secret-file': 's' }, 'has no option ""'],
+  [{ 'secret-fil': false }, 'has no option "secret-fil"'],
+  [{ 'secret-file': false }, 'secret-file must be a text'],
+  [{ tls: [] }, 'tls must be a text'],
+])('nothing of the configuration %j is dropped', (fields, message) => {
+  const file = join(folder, 'node.json');
+  writeFileSync(file, JSON.stringify({ id: 'a', ...fields }));
+  expect(() => parseNodeArguments(['node', '--config', file])).toThrow(message);
+});
+
+it('a list of seeds that are all empty, as of variables without a value, is refused', () => {
+  expect(() => parseNodeArguments(['node', '--id=a', '--found', '--join= ,']))
+    .toThrow('--join names no address');
 });
 
 it('a configuration may begin with a byte order mark, and an empty list is none', () => {

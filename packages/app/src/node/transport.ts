@@ -6,8 +6,8 @@ import {
 } from '@ganglion/runtime';
 import type { SecuredTransportOptions, Security, SocketTransportOptions } from '@ganglion/runtime';
 
-import { chainOf, requireHandshake, requireInDate, warnOfExpiry } from './certificates.js';
-import { readCredential, readTls } from './credentials.js';
+import { requireAccepted, warnOfExpiry } from './certificates.js';
+import { readSecret, readTls } from './credentials.js';
 import type { TlsFiles } from './credentials.js';
 import { nodePart } from './part.js';
 import type { NodePart, PartContext, PartFactory } from './part.js';
@@ -29,23 +29,22 @@ export function schemeOf(address: string): string {
 }
 
 function hostOf(address: string): string {
-  return URL.canParse(address) ? new URL(address).hostname.toLowerCase() : '';
+  return URL.canParse(address) ? new URL(address).hostname : '';
 }
 
 /** Whether only this machine reaches an address. */
 function isLocal(address: string): boolean {
   if (address.startsWith('unix:')) return true;
-  const host = hostOf(address);
-  return host === 'localhost' || host === '[::1]' || (isIPv4(host) && host.startsWith('127.'));
+  // As it is bound: a URL would take `127.0.0.1.` for a number, and a resolver for a name.
+  const place = parseHostPort(address, schemeOf(address));
+  const host = 'host' in place ? place.host.toLowerCase() : '';
+  return host === 'localhost' || host === '::1' || (isIPv4(host) && host.startsWith('127.'));
 }
 
 async function certified(files: TlsFiles, node: PartContext): Promise<Security> {
   const texts = await readTls(files);
   const security = mutualTls(texts);
-  const chain = chainOf(texts.certificate, texts.authority);
-  requireInDate(chain, node.clock.wallMs());
-  await requireHandshake(texts);
-  warnOfExpiry(chain, node);
+  warnOfExpiry(await requireAccepted(texts, node.clock.wallMs()), node);
   return security;
 }
 
@@ -61,7 +60,7 @@ async function secured(
     throw invalid('a secret file and certificates were both given');
   }
   let security: Security | undefined;
-  if (secretFile !== undefined) security = sharedSecret(await readCredential('secret', secretFile));
+  if (secretFile !== undefined) security = sharedSecret(await readSecret(secretFile));
   if (tls !== undefined) security = await certified(tls, node);
   if (security === undefined && !isLocal(listen)) {
     throw invalid(

@@ -145,7 +145,8 @@ export class Gateway {
   constructor(options: GatewayOptions) {
     this.#options = options;
     this.#http = new HttpAgent({ keepAlive: true });
-    this.#https = new HttpsAgent({ keepAlive: true, ...options.tls });
+    // Said here, because an environment variable can change the default.
+    this.#https = new HttpsAgent({ keepAlive: true, ...options.tls, rejectUnauthorized: true });
   }
 
   get endpoint(): string {

@@ -27,6 +27,11 @@ it.each<[object, string]>([
   [{ user: 'ada' }, 'user and password go together, and one of them is missing'],
   [{ user: 'ada', password: 123_456 }, 'user and password must be texts'],
   [{ tls: { cert: 'cert.pem' } }, 'tls has no PEM texts that fit together'],
+  [{ tls: { ca: '' } }, 'tls has no PEM texts that fit together'],
+  [
+    { tls: {}, endpoints: ['https://a:1', 'http://b:1'] },
+    'tls is given, and the endpoint http://b:1 would be used without it',
+  ],
   [{ tls: { rejectUnauthorized: false } }, 'tls: unknown option rejectUnauthorized'],
   [{ leaseMs: 1_000 }, 'leaseMs is 1000, must be an integer 1500 to 2147483648'],
   [{ requestMs: 0 }, 'requestMs is 0, must be an integer 1 to 600000'],

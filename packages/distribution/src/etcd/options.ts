@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { withoutLogin } from '@ganglion/runtime';
 import type { Clock, Timers } from '@ganglion/runtime/contract';
@@ -33,9 +34,12 @@ export interface EtcdOptions {
    * @default '/ganglion'
    */
   readonly prefix?: string;
-  /** Of no use with endpoints that are `http`. */
+  /** Only with endpoints that are all `https`. */
   readonly tls?: EtcdTls;
-  /** Both, where etcd wants a login. The user needs to read and write below the prefix. */
+  /**
+   * Both, where etcd wants a login; over `http` anybody on the way reads it. The user needs to read
+   * and write below the prefix.
+   */
   readonly user?: string;
   readonly password?: string;
   /**
@@ -125,15 +129,21 @@ function requireLogin({ user, password }: EtcdOptions): void {
   throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'user and password must be texts');
 }
 
-function requireTls(tls: EtcdTls): void {
+function requireTls(tls: EtcdTls, endpoints: readonly string[]): void {
   refuseUnknownKeys('tls', tls, ['ca', 'cert', 'key']);
   try {
     createSecureContext(tls);
+    // The context takes an authority that is empty for none, and trusts all that Node does.
+    if (tls.ca !== undefined) void new X509Certificate(tls.ca);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     throw new DistributionError('DISTRIBUTION_OPTION_INVALID',
       `tls has no PEM texts that fit together: ${code}`);
   }
+  const plain = endpoints.find((endpoint) => new URL(endpoint).protocol === 'http:');
+  if (plain === undefined) return;
+  throw new DistributionError('DISTRIBUTION_OPTION_INVALID',
+    `tls is given, and the endpoint ${plain} would be used without it`);
 }
 
 /** Connects to nothing. @throws DistributionError DISTRIBUTION_OPTION_INVALID */
@@ -148,7 +158,7 @@ export function resolveEtcdOptions(options: EtcdOptions): ResolvedEtcdOptions {
   for (const endpoint of endpoints) requireEndpoint(endpoint);
   requireText('prefix', resolved.prefix, 1_024);
   requireLogin(resolved);
-  if (resolved.tls !== undefined) requireTls(resolved.tls);
+  if (resolved.tls !== undefined) requireTls(resolved.tls, endpoints);
   requireInteger('retryMs', retryMs, { min: 1, max: 60_000 });
   requireInteger('requestMs', resolved.requestMs, { min: 1, max: 600_000 });
   // It is renewed three times in its length, with an attempt to spare.

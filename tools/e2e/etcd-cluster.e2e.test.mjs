@@ -24,7 +24,7 @@ afterEach(async () => {
   running.clear();
 });
 
-async function join(id, addresses) {
+async function join(id, addresses, { prefix = '/shop', ...options } = {}) {
   const storage = storages.get(addresses[id]) ?? memoryStorage();
   storages.set(addresses[id], storage);
   const node = await joinCluster({
@@ -39,10 +39,10 @@ async function join(id, addresses) {
     timings: { ...swimPresets.local, probeIntervalMs: 300, probeTimeoutMs: 150 },
     quorumMs: 1_000,
     consensus: ({ cluster, founders }) => etcd({
-      id, founders, prefix: `/shop/${cluster}`, endpoints: servers.endpoints, clock, timers,
+      id, founders, prefix: `${prefix}/${cluster}`, endpoints: servers.endpoints, clock, timers,
       leaseMs: 1_500,
     }),
-    clock, timers, random,
+    clock, timers, random, ...options,
   });
   running.add(node);
   return node;
@@ -71,6 +71,14 @@ describe.skipIf(isAbsent)('CLUSTER-C7: joinCluster() over etcd()', () => {
     expect((await next).epoch).toBeGreaterThan(held.epoch);
     await expect.poll(() => c.nodes().map(({ id }) => id), { timeout: 30_000 }).toEqual(['c']);
     expect(c.registry.index).toBeGreaterThan(3);
+  });
+
+  it('CLUSTER-C1: the founder founds no second group where it finds none', async () => {
+    const { nodes: [a], addresses } = await started();
+    await a.stop();
+    await expect(join('a', addresses, { prefix: '/other', joinMs: 2_000 }).then(() => 'a member'))
+      .rejects.toThrow('the consensus of a has no group of the cluster shop');
+    expect((await join('a', addresses)).consensus.members()).toContain('a');
   });
 
   it('CLUSTER-C5: says in time that etcd does not answer, and goes on when it does', async () => {

@@ -1,4 +1,5 @@
 /** What makes a process a node of a cluster. */
+import assert from 'node:assert/strict';
 import type { Consensus } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { openPort } from '../links/port.js';
@@ -18,7 +19,7 @@ import type { ClusterNodeParts } from './node-parts.js';
 import type { ClusterOptions, ResolvedClusterOptions } from './options.js';
 import { foundersOf, resolveClusterOptions } from './options.js';
 import { boundByQuorum } from './quorum-bound.js';
-import { requireNoLog, requireRaftLog } from './registry-log.js';
+import { hasRegistry, requireNoLog, requireRaftLog } from './registry-log.js';
 import type { ClusterEvent, ClusterMember } from './roll.js';
 import { SeedList } from './seed-list.js';
 
@@ -144,6 +145,17 @@ function portOf(
   });
 }
 
+/** Its founder founds it once: in an etcd that is another, each lease would get a second holder. */
+async function givenConsensus(
+  options: ResolvedClusterOptions,
+  { record: { id, clusterId, isFounder } }: NodeDisk,
+  endMs: number,
+): Promise<Consensus> {
+  assert(options.consensus !== undefined, 'the node was given one');
+  const founders = isFounder && !await hasRegistry(options.storage) ? [id] : [];
+  return inTime(options.consensus({ id, cluster: clusterId, founders }), options, endMs);
+}
+
 async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Cluster> {
   const { id, clock, timers, random, storage, discovery } = options;
   const endMs = clock.monotonicMs() + options.joinMs;
@@ -180,9 +192,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const { start, isFounder, joinedIndex, joinedEntry } = disk.record;
   const swim = swimNode({ ...options.timings, id, address, start, random });
   const founders = isFounder ? [id] : [];
-  const group = { id, cluster: disk.record.clusterId, founders };
-  const making = options.consensus?.(group);
-  const log = await (making !== undefined ? inTime(making, options, endMs) : raft({
+  const log = await (!hasRaft ? givenConsensus(options, disk, endMs) : raft({
     ...options.compaction,
     id, founders, joinedEntry, storage, clock, timers, random,
     address: port.address,

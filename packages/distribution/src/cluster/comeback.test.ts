@@ -65,6 +65,13 @@ it('CLUSTER-C1: a member does not start with another kind of consensus', async (
   });
 });
 
+it.each([null, false])('CLUSTER-C1: nor with the consensus %s', async (consensus) => {
+  const { machines, crashAll } = await started(['a'], alone);
+  await crashAll();
+  await expect(machines.pass(machines.join('a', { consensus: consensus as never })))
+    .rejects.toThrow('consensus must be a function');
+});
+
 it('CLUSTER-C1: nor does a node with another kind join', async () => {
   const { machines } = await started(['a'], alone);
   await expect(machines.pass(machines.join('b'))).rejects.toMatchObject({

@@ -1,7 +1,7 @@
 /** The wait of a node that has a cluster until this start of it is a member, and why that fails. */
 import { textOf } from '@ganglion/runtime';
 import { DistributionError } from '../errors.js';
-import { PATIENCE_MS, publicHint } from './entrance.js';
+import { ASK_MS, PATIENCE_MS, publicHint } from './entrance.js';
 import type { ClusterNodeParts } from './node-parts.js';
 
 /** See the file's header. */
@@ -30,6 +30,11 @@ export class Comeback {
       await new Promise<void>((resolve, reject) => {
         this.#settle = { resolve, reject };
       });
+      // The others let it in whatever its own consensus is, where its calls would wait for ever.
+      while (this.#lacksGroup) {
+        if (clock.monotonicMs() >= endMs) throw this.#lateness(joinMs);
+        await timers.sleep(ASK_MS);
+      }
     } finally {
       limit.cancel();
       telling.cancel();
@@ -53,11 +58,21 @@ export class Comeback {
     this.#refusal = { error: new DistributionError(cause.code, textOf(error)), atMs };
   }
 
+  get #lacksGroup(): boolean {
+    const { options, consensus } = this.#parts;
+    return options.consensus !== undefined && consensus.members().length === 0;
+  }
+
   #lateness(waitedMs: number): DistributionError {
     const { options: { id, cluster, clock, publicAddress }, swim, seedList } = this.#parts;
     // One that has not come again in the second half of the wait is not what it was for.
     const refusal = this.#refusal;
     if (refusal && clock.monotonicMs() - refusal.atMs < waitedMs / 2) return refusal.error;
+    if (this.#lacksGroup) {
+      return new DistributionError('DISTRIBUTION_NO_QUORUM',
+        `after ${waitedMs} ms the consensus of ${id} has no group of the cluster ${cluster}: ` +
+        'is it the one that all its nodes have had?');
+    }
     const last = this.#failure === undefined ? '' : `; last: ${textOf(this.#failure)}`;
     const what = swim.activeCount > 1
       ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join`

@@ -27,6 +27,14 @@ export function seeds(addresses: readonly string[]): Discovery {
   return { name, find: async () => list };
 }
 
+/** Of `dns`: a resolver has answered that the name has no address, as before its first node. */
+export class NoRecord extends Error {}
+
+function markNoRecord(cause: NodeJS.ErrnoException): never {
+  const isAnswer = cause?.code === 'ENOTFOUND' || cause?.code === 'ENODATA';
+  throw isAnswer ? new NoRecord(cause.message, { cause }) : cause;
+}
+
 /** Resolves a host name to all its addresses. */
 export type ResolveHost = (name: string) => Promise<readonly { readonly address: string }[]>;
 
@@ -55,7 +63,7 @@ export function dns(host: string, port: number, options: DnsOptions = {}): Disco
   const { protocol = 'ws', resolve = (name) => lookup(name, { all: true }) } = options;
   return {
     name: `the addresses of ${host}`,
-    find: async () => (await resolve(host)).map(({ address }) =>
+    find: async () => (await resolve(host).catch(markNoRecord)).map(({ address }) =>
       `${protocol}://${address.includes(':') ? `[${address}]` : address}:${port}`),
   };
 }

@@ -2,9 +2,11 @@ import { memoryStorage, memoryTransport, RuntimeError } from '@ganglion/runtime'
 import { expect, it, vi } from 'vitest';
 import { DistributionError } from '../errors.js';
 import { ClusterMachines } from '../fixtures/cluster-machines.js';
-import { seeds } from './discovery.js';
+import { dns, seeds } from './discovery.js';
 import { Entrance } from './entrance.js';
 import { NodeDisk } from './node-disk.js';
+
+const coded = (code: string): Error => Object.assign(new Error(`${code} shop`), { code });
 
 it('ENTRANCE-1: a member that still opens its log helps nobody to found a cluster', async () => {
   const machines = new ClusterMachines({ bootstrap: { expect: 2 }, joinMs: 5_000 });
@@ -105,8 +107,38 @@ it('so is a member that comes back with one', async () => {
 
 it('ENTRANCE-1: the first node founds while the name of the cluster has no record', async () => {
   const machines = new ClusterMachines({ bootstrap: true });
-  const discovery = { name: 'dns', find: () => Promise.reject(new Error('ENOTFOUND shop')) };
+  const discovery = dns('shop', 1, { resolve: () => Promise.reject(coded('ENOTFOUND')) });
   expect((await machines.pass(machines.join('a', { discovery }))).number).toBe(1);
+});
+
+it.each([
+  ['no resolver', dns('shop', 1, { resolve: () => Promise.reject(coded('EAI_AGAIN')) })],
+  ['no registry', { name: 'it', find: () => Promise.reject(coded('ENOTFOUND')) }],
+])('ENTRANCE-1: no node founds with %s', async (_what, discovery) => {
+  const machines = new ClusterMachines({ bootstrap: true, joinMs: 2_000 });
+  await expect(machines.pass(machines.join('a', { discovery }).then(({ id }) => id)))
+    .rejects.toMatchObject({ code: 'DISTRIBUTION_CLUSTER_UNREACHABLE' });
+});
+
+it('ENTRANCE-1: nor with a transport that fails in a way of its own', async () => {
+  const machines = new ClusterMachines({ bootstrap: true, joinMs: 2_000 });
+  const transport = memoryTransport();
+  vi.spyOn(transport, 'connect').mockRejectedValue(new Error('as told'));
+  const joined = machines.join('a', { transport, discovery: seeds(['b']) });
+  await expect(machines.pass(joined.then(({ id }) => id))).rejects.toThrow(/last: as told$/);
+});
+
+it('ENTRANCE-1: nor when a member without a leader has answered, and is gone then', async () => {
+  const machines = new ClusterMachines({ joinMs: 30_000, discovery: seeds(['a']) });
+  await machines.pass(machines.join('a', { bootstrap: true }));
+  await machines.pass(machines.join('b'));
+  await machines.pass(machines.join('c'));
+  await machines.time.run(5_000);
+  for (const id of ['b', 'c']) await machines.crash(id);
+  await machines.time.run(5_000);
+  machines.time.timers.after(2_000, () => void machines.crash('a'));
+  await expect(machines.pass(machines.join('d', { bootstrap: true }).then(({ id }) => id)))
+    .rejects.toMatchObject({ code: 'DISTRIBUTION_NO_QUORUM' });
 });
 
 it('ENTRANCE-1: a discovery that never answers founds nothing, and ends with joinMs', async () => {

@@ -3,9 +3,9 @@
  * join, and founds a cluster if that is its part (seekers.ts).
  *
  * ENTRANCE-1 (CLUSTER-C1): a node founds only after each address that it asked has said that it has
- *   no cluster, or cannot be reached; not while a member without a leader says that it has one,
- *   discovery fails, an address is none, or who is there refuses the handshake or is silent; and
- *   not after a member has told it of earlier starts.
+ *   no cluster, or cannot be reached; not while discovery or a resolver fails, an address is none,
+ *   or who is there refuses the handshake or is silent; and not after any member has answered, be
+ *   it one without a leader.
  */
 import { RuntimeError, textOf, withoutLogin } from '@ganglion/runtime';
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
@@ -175,7 +175,7 @@ export class Entrance {
     }
     const isAnswered = !seedList.hasFailed &&
       this.#addresses.every((address) => this.#settled.has(address));
-    const hasMetMember = this.#joined !== undefined || this.#earlierStarts > 0;
+    const hasMetMember = this.#joined !== undefined || this.#earlierStarts > 0 || this.#isWaiting;
     return isAnswered && !hasMetMember && this.#seekers.followers >= founders;
   }
 
@@ -209,8 +209,7 @@ const ABSENCES: ReadonlySet<string> = new Set([
 
 /** False where somebody may be there, and for an address that is none. */
 function isAbsence(error: unknown): boolean {
-  if (!(error instanceof RuntimeError)) return true;
-  if (error.code === 'RUNTIME_TRANSPORT_ADDRESS') return false;
+  if (!(error instanceof RuntimeError) || error.code !== 'RUNTIME_CONNECTION_REFUSED') return false;
   const { code }: Partial<NodeJS.ErrnoException> = error.cause ?? {};
   return code === undefined || ABSENCES.has(code);
 }

@@ -27,7 +27,10 @@ export interface ClusterGroup {
   readonly id: string;
   /** Drawn when the cluster was founded; no other has it. */
   readonly cluster: string;
-  /** The node itself if it has founded the cluster, otherwise nobody. */
+  /**
+   * The node itself while it founds the cluster, otherwise nobody. Nor at its later starts: a group
+   * that is not there then must not be founded again.
+   */
   readonly founders: readonly string[];
 }
 
@@ -176,7 +179,10 @@ export function resolveClusterOptions(options: ClusterOptions): ResolvedClusterO
   for (const name of DURATIONS) requireInteger(name, resolved[name], { min: 1, max: 2 ** 31 - 1 });
   if (typeof resolved.reuseId !== 'boolean')
     throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'reuseId must be true or false');
-  const { bootstrap, discovery, votersMax } = resolved;
+  const { bootstrap, consensus, discovery, votersMax } = resolved;
+  requireGiven('cluster', resolved, ['bootstrap', 'discovery']);
+  if (consensus !== undefined && typeof consensus !== 'function')
+    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'consensus must be a function');
   requireInteger('votersMax', votersMax, { min: 1, max: VOTERS_MAX });
   if (votersMax % 2 === 0) {
     throw new DistributionError('DISTRIBUTION_OPTION_INVALID',

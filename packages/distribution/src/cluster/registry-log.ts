@@ -49,13 +49,18 @@ function decode(bytes: Uint8Array): unknown {
   }
 }
 
+/** True of a node that has been a member. */
+export async function hasRegistry(storage: Storage): Promise<boolean> {
+  return (await storage.list(FILE)).length > 0;
+}
+
 /**
  * A node with a copy has had a log. Without it, it would vote twice in a term, or found its cluster
  * a second time. @throws DistributionError DISTRIBUTION_NODE_CORRUPT
  */
 export async function requireRaftLog(storage: Storage): Promise<void> {
-  const [copies, logs] = await Promise.all([storage.list(FILE), storage.list(RAFT_LOGS)]);
-  if (copies.length === 0 || logs.length > 0) return;
+  const [hasCopy, logs] = await Promise.all([hasRegistry(storage), storage.list(RAFT_LOGS)]);
+  if (!hasCopy || logs.length > 0) return;
   throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
     `the storage ${storage.place} is that of a member and has no ${RAFT_LOGS}*: restore it, or ` +
     'join with an empty one and a new id');
@@ -66,8 +71,8 @@ export async function requireRaftLog(storage: Storage): Promise<void> {
  * that it comes to. @throws DistributionError DISTRIBUTION_NODE_CORRUPT
  */
 export async function requireNoLog(storage: Storage): Promise<void> {
-  const [copies, logs] = await Promise.all([storage.list(FILE), storage.list(RAFT_LOGS)]);
-  if (copies.length + logs.length === 0) return;
+  const [hasCopy, logs] = await Promise.all([hasRegistry(storage), storage.list(RAFT_LOGS)]);
+  if (!hasCopy && logs.length === 0) return;
   throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
     `the storage ${storage.place} is that of a member and does not say of which cluster: ` +
     'restore its cluster/node.json, or join with an empty one and a new id');

@@ -1,5 +1,6 @@
 import { virtualTime } from '@ganglion/runtime/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { NoRecord } from './discovery.js';
 import { SeedList } from './seed-list.js';
 
 it('asks again, ever more rarely, a discovery that does not answer', async () => {
@@ -14,4 +15,18 @@ it('asks again, ever more rarely, a discovery that does not answer', async () =>
   }
   expect(askedMs).toEqual([0, 10_000, 30_000]);
   expect([list.addresses, list.hasFailed]).toEqual([['b'], false]);
+});
+
+it('that a name once had no record is no answer to a later question', async () => {
+  const { clock, run } = virtualTime();
+  const find = vi.fn<() => Promise<string[]>>(() => new Promise(() => undefined))
+    .mockRejectedValueOnce(new NoRecord('none')).mockResolvedValueOnce([]);
+  const list = new SeedList({ name: 'dns', find }, 'a', clock);
+  const failed: boolean[] = [];
+  for (let question = 0; question < 3; question += 1) {
+    void list.refresh();
+    await run(1_000);
+    failed.push(list.hasFailed);
+  }
+  expect(failed).toEqual([false, false, true]);
 });

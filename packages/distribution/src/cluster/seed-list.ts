@@ -1,7 +1,7 @@
 import { textOf } from '@ganglion/runtime';
 import type { Clock } from '@ganglion/runtime/contract';
 import type { Discovery } from './discovery.js';
-import { SEEDS_MAX } from './discovery.js';
+import { NoRecord, SEEDS_MAX } from './discovery.js';
 
 /** From question to question. */
 const INTERVAL_MS = 1_000;
@@ -17,6 +17,7 @@ export class SeedList {
   #nextMs = 0;
   #open = 0;
   #failure = '';
+  #hasNoRecord = false;
 
   constructor(discovery: Discovery, own: string, clock: Clock) {
     this.#discovery = discovery;
@@ -30,7 +31,7 @@ export class SeedList {
 
   /** True if discovery gave no answer the last time. That a name has no record is one. */
   get hasFailed(): boolean {
-    return this.#failure !== '' && !/\b(ENOTFOUND|ENODATA)\b/.test(this.#failure);
+    return this.#failure !== '' && !this.#hasNoRecord;
   }
 
   /** What was asked, and why it gave nothing if it failed; for messages to people. */
@@ -49,8 +50,10 @@ export class SeedList {
       this.#addresses = [...new Set(found)].filter((each) => each !== this.#own)
         .slice(0, SEEDS_MAX);
       this.#failure = '';
+      this.#hasNoRecord = false;
     } catch (error) {
       this.#failure = ` (${textOf(error)})`;
+      this.#hasNoRecord = error instanceof NoRecord;
     }
     this.#open -= 1;
     this.#nextMs = this.#clock.monotonicMs() + INTERVAL_MS;

@@ -8,6 +8,7 @@ import type { Place } from './addresses.js';
 import { sendGreeting } from './greeting.js';
 import { takeOver } from './handles.js';
 import { Intake } from './intake.js';
+import { Lookup } from './lookup.js';
 import { resolveSecuredTransportOptions, resolveSocketTransportOptions } from './options.js';
 import type {
   ResolvedOptions, SecuredTransportOptions, SocketTransportOptions,
@@ -66,12 +67,13 @@ class StreamTransport implements Transport {
     const { connectTimeoutMs, security } = this.#options;
     return new Promise((resolve, reject) => {
       const intake = new Intake((isGreeting) => greeted(isGreeting));
+      const name = new Lookup();
       const socket = security === undefined
-        ? connect({ ...place, onread: intake.onread })
-        : connectSecured({ ...place, ...security.connecting() });
+        ? connect({ ...place, lookup: name.lookup, onread: intake.onread })
+        : connectSecured({ ...place, lookup: name.lookup, ...security.connecting() });
       socket.setNoDelay(true);
       const timer = setTimeout(() => {
-        socket.destroy(notInTime(connectTimeoutMs, socket));
+        socket.destroy(notInTime(connectTimeoutMs, socket, name));
       }, connectTimeoutMs);
       let error: Error | undefined;
       const refuse = (): void => {

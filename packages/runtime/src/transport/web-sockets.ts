@@ -13,6 +13,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import type { Connection, ConnectionHandler, Listener } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import type { Place } from './addresses.js';
+import { Lookup } from './lookup.js';
 import type { ResolvedOptions } from './options.js';
 import {
   connectionClosed, connectionLost, connectionRefused, frameArrivedTooLarge, frameRefusedTooLarge,
@@ -204,7 +205,9 @@ export function connect(
   return new Promise((resolve, reject) => {
     const { connectTimeoutMs, security } = options;
     let upgrade: ClientRequest | undefined;
+    const name = new Lookup();
     const socket = new TellingSocket(address, {
+      lookup: name.lookup,
       ...security?.connecting(),
       ...socketOptions(options),
       followRedirects: false,
@@ -216,7 +219,7 @@ export function connect(
       reject(connectionRefused(address, cause, security));
     };
     const timer = setTimeout(() => {
-      refuse(notInTime(connectTimeoutMs, upgrade?.socket ?? null));
+      refuse(notInTime(connectTimeoutMs, upgrade?.socket ?? null, name));
       socket.terminate();
     }, connectTimeoutMs);
     socket.once('error', refuse);

@@ -121,6 +121,8 @@ test('PLACE-4: the successor of a worker sends to a key through the same place',
   for (let n = 0; n < 3; n++) {
     await author.ask.write({ n }, { timeoutMs: 20_000 });
     used.push(system.stats().actors.used);
+    // The answer comes before the turn's end, and an actor that is killed in its turn exits.
+    await expect.poll(() => system.stats().workers[0]?.sleeping, { timeout: 20_000 }).toBe(true);
     const lost = system.stats().workers[0]?.deaths;
     killWorker(system, 0);
     await expect.poll(() => system.stats().workers[0]?.deaths, { timeout: 20_000 }).not.toBe(lost);

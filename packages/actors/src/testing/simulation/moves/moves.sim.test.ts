@@ -44,7 +44,7 @@ const FAULTS = [
     what: 'SHARD-8: a holder that does not wait for stragglers',
     seat: generous('stragglers'),
     sentence: /^key \d+: one holder: a turn of epoch \d+ on .* came after/,
-    seed: 2, // half of the schedules show it
+    seeds: SEEDS, // half of the schedules show it
   },
   {
     what: 'PLACES-1: a tree without its lease',
@@ -55,7 +55,7 @@ const FAULTS = [
     what: 'MOVES-1: a name without its lease',
     seat: generous('name'),
     sentence: /does not reach the one actor of name after/,
-    seed: 20, // only some schedules show it
+    seeds: SEEDS, // a third of the schedules show it
   },
   {
     what: 'MAIL-1: a link that delivers twice',
@@ -71,7 +71,9 @@ const FAULTS = [
   },
 ];
 
-test.for(FAULTS)('$what is found', LONG, async ({ seat, sentence, seed = 1 }) => {
-  const { violations } = await simulateActors({ ...SMALL, seed, breakage: { seat } });
+test.for(FAULTS)('$what is found', LONG, async ({ seat, sentence, seeds = 1 }) => {
+  const violations: string[] = [];
+  for (let seed = 1; seed <= seeds && !violations.some((text) => sentence.test(text)); seed += 1)
+    violations.push(...(await simulateActors({ ...SMALL, seed, breakage: { seat } })).violations);
   expect(violations).toContainEqual(expect.stringMatching(sentence));
 });

@@ -112,6 +112,13 @@ it('a secret that is short or not there is refused, and not shown', async () => 
     .rejects.toThrow('the secret file cannot be read');
 });
 
+it('the white space at the ends of a secret that is a text is no part of it', async () => {
+  const secret = join(folder, 'secret');
+  writeFileSync(secret, ` short${'\n'.repeat(16)}`);
+  await expect(transportOf(placeOf(node('tcp://127.0.0.1:1', secret))))
+    .rejects.toThrow('the secret has 5 bytes');
+});
+
 it('a secret that is no text has the bytes of its file', async () => {
   const secret = join(folder, 'secret');
   writeFileSync(secret, new Uint8Array(6).fill(0xff));

@@ -72,6 +72,18 @@ it.each([null, false])('CLUSTER-C1: nor with the consensus %s', async (consensus
     .rejects.toThrow('consensus must be a function');
 });
 
+it('CLUSTER-C1: nor is a node ready whose consensus has no group', async () => {
+  const machines = new ClusterMachines({ joinMs: 4_000 });
+  const log = single({ id: 'a' });
+  const founding = { bootstrap: true, consensus: async () => new ConsensusFacade(log) };
+  await machines.pass(machines.join('a', founding));
+  const empty = new ConsensusFacade(log);
+  vi.spyOn(empty, 'members').mockReturnValue([]);
+  const joined = machines.join('b', { consensus: async () => empty });
+  await expect(machines.pass(joined.then(({ id }) => id)))
+    .rejects.toThrow('after 4000 ms the consensus of b has no group of the cluster shop');
+});
+
 it('CLUSTER-C1: nor does a node with another kind join', async () => {
   const { machines } = await started(['a'], alone);
   await expect(machines.pass(machines.join('b'))).rejects.toMatchObject({

@@ -1,5 +1,5 @@
 /** References that pass through a third node, and mail of a node that goes. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { countDeadLetters } from '../dead-letters.js';
@@ -10,6 +10,7 @@ import { child, supervisor } from '../supervisor-spec.js';
 import type { SteppedEnd } from '../testing/end.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
+import { HandOns } from './hand-ons.js';
 
 export const Tally = actor(import.meta.url, 'Tally', {
   state: { count: u32 },
@@ -450,4 +451,26 @@ test('HAND-ON-1: also if its message has waited until its actor was told', async
   await taken;
   nodes.change('a', 'gone');
   expect(await settled(nodes, own.ask.count())).toBe(5);
+});
+
+test('a reference that found no room keeps nothing once its actor is told', async () => {
+  const take = vi.spyOn(HandOns.prototype, 'take');
+  onTestFinished(() => take.mockRestore());
+  const { nodes, taker, tally } = await crowded();
+  await expect(settled(nodes, taker.ask.take(tally))).rejects.toThrow('without room');
+  const [[{ lateKeys }]] = take.mock.calls;
+  expect(lateKeys.size).toBe(1);
+  nodes.change('b', 'alive');
+  await nodes.settle();
+  expect(lateKeys.size).toBe(0);
+});
+
+test('ACTORS_ACTORS_EXHAUSTED: an answer whose reference finds no room fails its ask', async () => {
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Tally, Broker], maxActors: 16 });
+  const a = nodes.system('a');
+  const broker = a.spawnOn('b', Broker);
+  await nodes.settle();
+  while (systemStats(a.main).actors.used < 16) a.spawn(0, Tally);
+  await expect(settled(nodes, broker.ask.hire()))
+    .rejects.toMatchObject({ code: 'ACTORS_ACTORS_EXHAUSTED' });
 });

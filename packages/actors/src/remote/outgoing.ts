@@ -9,6 +9,7 @@
  */
 import type { MessageShape } from '../behaviour-shape.js';
 import { ActorsError, textOf } from '../errors.js';
+import type { ActorsErrorCode } from '../errors.js';
 import { ActorBlock, MessageSlot } from '../layouts.js';
 import { INLINE_BYTES } from '../limits.js';
 import { HOLDS_REFS, RETURNED_MESSAGE } from '../phases.js';
@@ -42,6 +43,7 @@ const MESSAGE_MASK = 0xffff;
 const BATCH = Object.freeze({ messages: 256, bytes: 2 ** 20 });
 /** Batches of one step; then the links have their turn. */
 const STEP_BATCHES = 16;
+const NO_ROOM = new Set<ActorsErrorCode>(['ACTORS_HEAP_EXHAUSTED', 'ACTORS_ACTORS_EXHAUSTED']);
 
 /** See the file's header. */
 export class OutgoingMail {
@@ -203,7 +205,7 @@ export class OutgoingMail {
       if (block !== 0) this.#attachments.settle(entered, block, isTaken);
     } catch (error) {
       const text = `has given an answer that cannot be taken: ${textOf(error)}`;
-      const isFull = error instanceof ActorsError && error.code === 'ACTORS_HEAP_EXHAUSTED';
+      const isFull = error instanceof ActorsError && NO_ROOM.has(error.code);
       refuseRequest(thread, slot, isFull ? error.code : 'ACTORS_VALUE_INVALID', text, 'inHand');
       return;
     }

@@ -133,7 +133,8 @@ export type MemberChange = { readonly add: string } | { readonly remove: string 
  * CONSENSUS-4: of two holders of one lease name the later has the higher epoch, and both never hold
  *   it at once.
  * CONSENSUS-5: after `stop`, `propose`, `read`, `lease` and `changeMembers` reject with
- *   DISTRIBUTION_STOPPED, as do those that wait, and no lease of this node is held.
+ *   DISTRIBUTION_STOPPED, as do those that wait, and no lease of this node is held. A `release`
+ *   that is under way resolves.
  * CONSENSUS-6: where the signal of `lease` is heeded, a call that waits rejects with its reason and
  *   gives up its place in line. A lease that has come first is not touched.
  */
@@ -142,7 +143,7 @@ export interface Consensus {
   /**
    * The bytes are copied.
    * @throws DistributionError DISTRIBUTION_COMMAND_TOO_LARGE; DISTRIBUTION_OPTION_INVALID for what
-   *   is no Uint8Array
+   *   is no Uint8Array, or one whose buffer was transferred
    */
   propose(command: Uint8Array): Promise<number>;
   read(): Promise<void>;

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { seeds } from './cluster/discovery.js';
 import { etcd, joinCluster, links, nodeLoadProbe, openPort, raft } from './index.js';
+import { requireCommand } from './options.js';
 import { resolveSingleOptions } from './single/options.js';
 
 const refusal = (text: string): unknown => expect.objectContaining({
@@ -21,4 +22,11 @@ it.each([
   ['timers', openPort], ['storage', raft],
 ])('a missing %s is named before anything starts', async (name, make) => {
   await expect(make({} as never)).rejects.toEqual(refusal(name));
+});
+
+it('a command whose buffer was transferred is refused, and an empty one is not', () => {
+  const command = new Uint8Array();
+  requireCommand(command);
+  structuredClone(command, { transfer: [command.buffer] });
+  expect(() => requireCommand(command)).toThrow(refusal('its buffer was transferred'));
 });

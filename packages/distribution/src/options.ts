@@ -67,9 +67,27 @@ export function requireLeaseName(name: string): void {
  */
 export function requireCommand(command: Uint8Array, bytesMax: number = Infinity): void {
   if (!isUint8Array(command)) throw invalid('the command is no Uint8Array');
+  if (command.length === 0 && isDetached(command))
+    throw invalid('the bytes of the command are gone: its buffer was transferred or has shrunk');
   if (command.length <= bytesMax) return;
   const message = `the command has ${command.length} bytes, the limit is ${bytesMax}`;
   throw new DistributionError('DISTRIBUTION_COMMAND_TOO_LARGE', message);
+}
+
+/** Node 20 has no `detached`. */
+function isDetached(bytes: Uint8Array): boolean {
+  try {
+    bytes.at(0);
+    return false;
+  } catch {
+    return true;
+  }
+}
+
+/** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it is one, or not given. */
+export function requireSignal(signal: AbortSignal | undefined): void {
+  if (signal !== undefined && !(signal instanceof AbortSignal))
+    throw invalid('signal is no AbortSignal');
 }
 
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it is a list of ids. */

@@ -67,7 +67,8 @@ export class ClusterNode implements Cluster {
       this.#onEnded = resolve;
     });
     this.#roll = new Roll((event) => {
-      for (const listener of this.#listeners) listener(event);
+      const earlier = [...this.#listeners];
+      for (const listener of earlier) if (this.#listeners.has(listener)) listener(event);
     });
     const hasRaft = options.consensus === undefined;
     this.#admission = new Admission({
@@ -200,8 +201,9 @@ export class ClusterNode implements Cluster {
   }
 
   onChange(listener: (event: ClusterEvent) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    const own = (event: ClusterEvent): void => listener(event); // it may be given twice
+    this.#listeners.add(own);
+    return () => void this.#listeners.delete(own);
   }
 
   leave(): Promise<void> {

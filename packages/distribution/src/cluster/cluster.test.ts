@@ -455,3 +455,29 @@ it('QUORUM-BOUND-1: the call of a voter whom the leader does not hear is rejecte
   await expect(machines.pass(b.consensus.propose(Uint8Array.of(1)), 20_000)).rejects
     .toMatchObject({ code: 'DISTRIBUTION_NO_QUORUM' });
 });
+
+describe('a listener', () => {
+  it('hears nothing of the event in which it is added or ended', async () => {
+    const { machines, nodes: [a] } = await started(['a']);
+    const [added, ended] = [vi.fn<() => void>(), vi.fn<() => void>()];
+    const endFirst = a.onChange(() => {
+      endFirst();
+      endSecond();
+      a.onChange(added);
+    });
+    const endSecond = a.onChange(ended);
+    await machines.pass(machines.join('b'));
+    await machines.until(() => a.nodes().length === 2);
+    expect([added.mock.calls, ended.mock.calls]).toEqual([[], []]);
+  });
+
+  it('that was given twice is ended twice', async () => {
+    const { machines, nodes: [a] } = await started(['a']);
+    const listener = vi.fn<() => void>();
+    a.onChange(listener);
+    a.onChange(listener)();
+    await machines.pass(machines.join('b'));
+    await machines.until(() => a.nodes().length === 2);
+    expect(listener).toHaveBeenCalledOnce();
+  });
+});

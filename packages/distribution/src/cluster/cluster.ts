@@ -71,7 +71,8 @@ export interface Cluster {
    * Stops without leaving: the others take this for a silence. A restart in time comes back as the
    * same member under another number. Its places in line for leases are given up first, and
    * releases under way are finished, which takes half a second at most. Stopping twice is allowed.
-   * A `leave` under way gets up to 3 s more, if the others need this node's vote.
+   * A `leave` under way gets up to 3 s more, if the others need this node's vote. A consensus from
+   * outside takes its own time to stop: an etcd that does not answer, its `requestMs`.
    */
   stop(): Promise<void>;
 }

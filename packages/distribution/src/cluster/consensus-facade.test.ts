@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { Consensus, Lease } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { single } from '../single/single.js';
@@ -79,4 +79,20 @@ it.for([
   const next = (events.at(-1) === 'stop' ? topic(inner, 't') : facade).lease('trainer');
   await held.release();
   expect((await next).isHeld()).toBe(true);
+});
+
+it('CONSENSUS-6: what is no signal is refused, and spoils no name', async () => {
+  const facade = new ConsensusFacade(single({ id: 'a' }));
+  await expect(facade.lease('trainer', {} as never)).rejects.toThrow('signal is no AbortSignal');
+  expect((await facade.lease('trainer')).isHeld()).toBe(true);
+});
+
+it('a reader that breaks off closes that of the other consensus', async () => {
+  const inner = single({ id: 'a' });
+  await inner.propose(new Uint8Array(1));
+  const reader = inner.committed(1)[Symbol.asyncIterator]();
+  const close = vi.spyOn(reader, 'return');
+  const facade = new ConsensusFacade(inner, () => ({ [Symbol.asyncIterator]: () => reader }));
+  for await (const { index } of facade.committed(1)) if (index === 1) break;
+  expect(close).toHaveBeenCalledOnce();
 });

@@ -4,6 +4,8 @@ import type {
 } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { inDoubt } from '../in-doubt.js';
+import { requireSignal } from '../options.js';
+import { unlessStopped } from '../unless-stopped.js';
 import { LeaseClaims } from './lease-claims.js';
 
 /** See the file's header. */
@@ -11,6 +13,7 @@ export class ConsensusFacade implements Consensus {
   readonly name: string;
   protected readonly claims: LeaseClaims = new LeaseClaims();
   readonly #inner: Consensus;
+  readonly #commandsFrom: Consensus['committed'];
   /** Rejects each call that waits. */
   readonly #waiting = new Set<(error: DistributionError) => void>();
   #stopped: DistributionError | undefined;
@@ -19,9 +22,11 @@ export class ConsensusFacade implements Consensus {
   /** Resumes each reader that waits for a command. */
   readonly #readers = new Set<() => void>();
 
-  constructor(inner: Consensus) {
+  /** @param commandsFrom gives indices without gaps, if the other does not */
+  constructor(inner: Consensus, commandsFrom?: Consensus['committed']) {
     this.name = inner.name;
     this.#inner = inner;
+    this.#commandsFrom = commandsFrom ?? ((from) => inner.committed(from));
   }
 
   /** Calls that wait. */
@@ -38,23 +43,29 @@ export class ConsensusFacade implements Consensus {
   }
 
   async *committed(from: number): AsyncGenerator<Committed, void> {
-    const commands = this.#inner.committed(from)[Symbol.asyncIterator]();
-    for (let at = from, committed = 0; ; at += 1) {
-      const next = commands.next();
-      if (at > committed) {
-        await this.#settledOrStopped(next);
-        committed = Math.min(this.#lastIndex, this.#inner.status().committedIndex);
-        if (this.#stopped !== undefined && at > committed) return;
+    const commands = this.#commandsFrom(from)[Symbol.asyncIterator]();
+    try {
+      for (let at = from, committed = 0; ; at += 1) {
+        const next = commands.next();
+        if (at > committed) {
+          await this.#settledOrStopped(next);
+          committed = Math.min(this.#lastIndex, this.#inner.status().committedIndex);
+          if (this.#stopped !== undefined && at > committed) return;
+        }
+        const { done, value } = await next;
+        if (done === true) return;
+        yield value;
+        at = value.index;
       }
-      const { done, value } = await next;
-      if (done === true) return;
-      yield value;
-      at = value.index;
+    } finally {
+      // Not awaited: after a stop it waits behind a `next`, until the other has a command.
+      commands.return?.().catch(() => undefined);
     }
   }
 
   async lease(name: string, signal?: AbortSignal): Promise<Lease> {
     if (this.#stopped !== undefined) throw this.#stopped;
+    requireSignal(signal);
     const claim = this.claims.take(name);
     try {
       return await this.#pass(() => claim.ask(this.#inner, signal), releaseLate);
@@ -103,8 +114,9 @@ export class ConsensusFacade implements Consensus {
       epoch: lease.epoch,
       isHeld: () => lease.isHeld(),
       validForMs: () => lease.validForMs(),
-      release: () =>
-        (this.#stopped === undefined ? this.#pass(() => lease.release()) : lease.release()),
+      release: () => (this.#stopped === undefined
+        ? this.#pass(() => lease.release()).catch(unlessStopped)
+        : lease.release()),
     };
   }
 

@@ -71,3 +71,18 @@ it.each(['', '\ud800'])('%j is no name of a lease', async (name) => {
   await expect(topic(single({ id: 'a' }), 't').lease(name)).rejects
     .toMatchObject({ code: 'DISTRIBUTION_OPTION_INVALID' });
 });
+
+it('CONSENSUS-2: a topic within a topic ends its reader at its stop', async () => {
+  const shared = single({ id: 'a' });
+  const outer = topic(shared, 'outer');
+  const inner = topic(outer, 'inner');
+  await inner.propose(bytes('own'));
+  await outer.propose(bytes('of the outer'));
+  await topic(shared, 'inner').propose(bytes('of a namesake'));
+  const reader = inner.committed(1)[Symbol.asyncIterator]();
+  expect((await reader.next()).value).toEqual({ index: 1, command: bytes('own') });
+  const next = reader.next();
+  await inner.stop();
+  await topic(outer, 'inner').propose(bytes('too late'));
+  expect((await next).done).toBe(true);
+});

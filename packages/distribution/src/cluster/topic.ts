@@ -34,7 +34,8 @@ class Topic extends ConsensusFacade {
   readonly #leases = new Map<string, Lease>();
 
   constructor(consensus: Consensus, name: string) {
-    super(consensus);
+    const outer = consensus instanceof Topic ? consensus : undefined;
+    super(consensus, outer && ((from) => outer.#withoutGaps(from)));
     this.#topic = name;
   }
 
@@ -48,6 +49,12 @@ class Topic extends ConsensusFacade {
       const own = untagged(this.#topic, command);
       if (own !== undefined) yield { index, command: own };
     }
+  }
+
+  /** For a topic within this one. The commands of others are empty, and so of no topic. */
+  async *#withoutGaps(from: number): AsyncGenerator<Committed, void> {
+    for await (const { index, command } of super.committed(from))
+      yield { index, command: untagged(this.#topic, command) ?? new Uint8Array() };
   }
 
   /** Each topic has lease names of its own. */

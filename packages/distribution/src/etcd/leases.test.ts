@@ -128,3 +128,16 @@ it('a release ends when its claim has', async () => {
   await look(1);
   expect(released).toHaveBeenCalledOnce();
 });
+
+it('CONSENSUS-6: who has given up does not count as waiting, before etcd knows', async () => {
+  const { leases, claim, look } = scene(1);
+  const holder = claim('lease x', 'b');
+  const wait = new AbortController();
+  const givenUp = leases.acquire('x', wait.signal);
+  wait.abort('enough');
+  await expect(givenUp).rejects.toBe('enough');
+  const next = leases.acquire('x', undefined);
+  await expect(leases.acquire('x', undefined)).rejects.toThrow('the limit is reached');
+  await look(holder, holder + 1);
+  expect((await next).isHeld()).toBe(true);
+});

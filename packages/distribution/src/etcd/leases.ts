@@ -145,15 +145,14 @@ export class Leases {
   }
 
   #claim(claim: Claim, claimed: () => void = () => undefined): void {
-    const { waitersMax, view, submit } = this.#options;
+    const { waitersMax, submit } = this.#options;
     submit({ kind: 'claim', name: claim.name }, (result) => {
       if (typeof result !== 'number') {
         claim.refused(result);
         return;
       }
-      const before = view.claimsOn(claim.name).indexOf(result);
-      if (before > waitersMax && claim.name !== LEADER) {
-        submit({ kind: 'release', epoch: result }, () => undefined);
+      if (claim.name !== LEADER && this.#isBeyondLimit(claim.name, result)) {
+        this.#giveUp(result);
         claim.refused(new DistributionError('DISTRIBUTION_LEASE_QUEUE_FULL',
           `${waitersMax} wait for the lease, the limit is reached`));
         return;
@@ -169,9 +168,22 @@ export class Leases {
   /** False for one that is held. One that is on its way is cancelled when it has arrived. */
   #cancel({ grant, epoch = 0 }: Claim): boolean {
     if (grant !== undefined) return false;
-    const { submit } = this.#options;
-    if (this.#claims.delete(epoch)) submit({ kind: 'release', epoch }, () => undefined);
+    if (this.#claims.delete(epoch)) this.#giveUp(epoch);
     return true;
+  }
+
+  #giveUp(epoch: number): void {
+    this.#released.set(epoch, () => undefined);
+    this.#options.submit({ kind: 'release', epoch }, () => undefined);
+  }
+
+  /** Claims that this node has given up do not count, though etcd may still have them. */
+  #isBeyondLimit(name: string, epoch: number): boolean {
+    const { view, waitersMax } = this.#options;
+    const line = view.claimsOn(name);
+    const place = line.indexOf(epoch);
+    return place > waitersMax &&
+      line.slice(0, place).filter((other) => !this.#released.has(other)).length > waitersMax;
   }
 
   async #release(epoch: number, grant: Grant): Promise<void> {

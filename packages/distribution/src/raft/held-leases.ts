@@ -1,5 +1,6 @@
 import type { Clock } from '@ganglion/runtime/contract';
 import type { Lease } from '../contract.js';
+import { unlessStopped } from '../unless-stopped.js';
 
 type Settle = (ticket: number, epoch: number) => boolean;
 
@@ -53,7 +54,7 @@ export class HeldLeases {
       isHeld: () => validForMs() > 0,
       validForMs,
       release: async () => {
-        if (this.#epochs.delete(epoch)) await release();
+        if (this.#epochs.delete(epoch)) await release().catch(unlessStopped);
       },
     };
   }

@@ -14,7 +14,7 @@ export interface RaftOptions {
   readonly id: string;
   /** Where this member listens. */
   readonly address: string;
-  /** Where the others listen; asked again whenever a connection is made. */
+  /** Where the others listen, if that is known. Asked for each message; it must not throw. */
   readonly addressOf: (id: string) => string | undefined;
   /**
    * The members that found the group, the same list on each of them and in each of their starts:

@@ -138,9 +138,10 @@ export class Submissions {
     requireCommand(data, commandBytesMax);
     this.#requireRoom();
     if (this.#packer.length + data.length > commandBytesMax) this.#closeBatch();
+    // First, for it may throw: no member could read an entry that has more callers than commands.
+    this.#packer.bytes(data);
     this.#batch ??= { callers: [], sinceMs: this.#options.clock.monotonicMs() };
     this.#batch.callers.push(caller);
-    this.#packer.bytes(data);
     this.#calls += 1;
   }
 

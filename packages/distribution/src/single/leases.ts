@@ -12,6 +12,7 @@ import { abortable } from '../abortable.js';
 import type { Waiter } from '../abortable.js';
 import type { Lease } from '../contract.js';
 import { DistributionError } from '../errors.js';
+import { requireSignal } from '../options.js';
 import { sealCounts, unsealCounts } from '../sealed.js';
 
 const EPOCH_FILE = 'single/epoch';
@@ -70,6 +71,7 @@ export class Leases {
   }
 
   async acquire(name: string, signal: AbortSignal | undefined): Promise<Lease> {
+    requireSignal(signal);
     signal?.throwIfAborted();
     const waiters = this.#held.get(name);
     if (waiters === undefined) {

@@ -77,6 +77,13 @@ const commandCases: readonly ConformanceCase<ConsensusSubject>[] = [
     await assert.rejects(c.propose('text' as never), { code: 'DISTRIBUTION_OPTION_INVALID' });
     assert.equal(await c.propose(bytes('a')), 1);
   }),
+  withConsensus('CONSENSUS-1: bytes that were transferred are refused, alone', async (c) => {
+    const gone = new Uint8Array(4);
+    structuredClone(gone, { transfer: [gone.buffer] });
+    await Promise.all(
+      [c.propose(bytes('same')), assert.rejects(c.propose(gone)), c.propose(bytes('same'))]);
+    assert.deepEqual(await take(c, 1, 2), ['1:same', '2:same']);
+  }),
   withConsensus('CONSENSUS-1: an empty command is a command', async (consensus) => {
     assert.equal(await consensus.propose(new Uint8Array()), 1);
     assert.deepEqual(await take(consensus, 1, 1), ['1:']);
@@ -190,6 +197,17 @@ const leaseCases: readonly ConformanceCase<ConsensusSubject>[] = [
     patience.abort();
     await Promise.all([released, second]);
     assert.ok((await third).isHeld());
+  }),
+  withConsensus('CONSENSUS-6: what is no signal is refused, and spoils no name', async (c) => {
+    const options = { signal: new AbortController().signal };
+    await assert.rejects(c.lease('singleton', options as never),
+      { code: 'DISTRIBUTION_OPTION_INVALID' });
+    assert.ok((await c.lease('singleton')).isHeld());
+  }, ({ aborts }) => aborts === true),
+  withConsensus('CONSENSUS-5: a release that a stop overtakes resolves', async (consensus) => {
+    const lease = await consensus.lease('singleton');
+    await Promise.all([lease.release(), consensus.stop()]);
+    assert.equal(lease.isHeld(), false);
   }),
   withConsensus('CONSENSUS-5: stop refuses those that wait for a lease', async (consensus) => {
     await consensus.lease('singleton');

@@ -1,4 +1,4 @@
-import { overlay, requireInteger } from '../options.js';
+import { overlay, requireInteger, requireOptions } from '../options.js';
 import { requireSecurity } from './security.js';
 import type { Security, TlsSecurity } from './security.js';
 
@@ -110,8 +110,10 @@ export interface ResolvedOptions extends Required<SocketTransportOptions> {
 /** @throws RuntimeError RUNTIME_OPTION_INVALID */
 export function resolveSecuredTransportOptions(
   owner: string,
-  { security, ...others }: SecuredTransportOptions,
+  options: SecuredTransportOptions,
 ): ResolvedOptions {
+  requireOptions(owner, options);
+  const { security, ...others } = options;
   return {
     ...resolveSocketTransportOptions(owner, others), security: requireSecurity(security),
   };

@@ -1,9 +1,6 @@
 /** Errors that every transport gives, so that all of them say the same. */
-import type { Socket } from 'node:net';
-
 import type { Refusals } from '../contract.js';
 import { RuntimeError } from '../errors.js';
-import type { Lookup } from './lookup.js';
 import type { TransportLimits } from './options.js';
 import type { Security } from './security.js';
 
@@ -45,20 +42,9 @@ export function connectionRefused(
   });
 }
 
-/** A kernel takes connections for a process that is stopped, and none on a machine that is off. */
-export function notInTime(
-  timeoutMs: number,
-  socket: Pick<Socket, 'connecting'> | null,
-  lookup: Pick<Lookup, 'isOpen'>,
-): Error {
-  if (lookup.isOpen) {
-    const unresolved = new Error(`no resolver has answered for its name in ${timeoutMs} ms`);
-    return Object.assign(unresolved, { code: 'EAI_AGAIN', syscall: 'getaddrinfo' });
-  }
-  const message = `it has not answered in ${timeoutMs} ms`;
-  const isTaken = socket !== null && !socket.connecting;
-  if (isTaken) return new RuntimeError('RUNTIME_PEER_SILENT', message);
-  return Object.assign(new Error(message), { code: 'ETIMEDOUT' });
+/** Of a peer that has taken the connection: a kernel does so for a process that is stopped. */
+export function notInTime(timeoutMs: number): RuntimeError {
+  return new RuntimeError('RUNTIME_PEER_SILENT', `it has not answered in ${timeoutMs} ms`);
 }
 
 export function connectionLost(remote: string, why: string, cause?: Error): RuntimeError {

@@ -1,14 +1,13 @@
 /** Transports over byte streams of the operating system: TCP and Unix sockets. */
-import { connect } from 'node:net';
 import { connect as connectSecured } from 'node:tls';
 
 import type { Connection, ConnectionHandler, Listener, Transport } from '../contract.js';
 import { parseHostPort, parseUnixPath } from './addresses.js';
 import type { Place } from './addresses.js';
+import { dial } from './dial.js';
 import { sendGreeting } from './greeting.js';
 import { takeOver } from './handles.js';
 import { Intake } from './intake.js';
-import { Lookup } from './lookup.js';
 import { resolveSecuredTransportOptions, resolveSocketTransportOptions } from './options.js';
 import type {
   ResolvedOptions, SecuredTransportOptions, SocketTransportOptions,
@@ -65,16 +64,16 @@ class StreamTransport implements Transport {
   async connect(address: string, handler: ConnectionHandler): Promise<Connection> {
     const place = this.#parse(address);
     const { connectTimeoutMs, security } = this.#options;
+    let greeted: (isGreeting: boolean) => void;
+    const intake = new Intake((isGreeting) => greeted(isGreeting));
+    const onread = security === undefined ? intake.onread : undefined;
+    const { socket: plain, leftMs } = await dial(place, connectTimeoutMs, onread)
+      .catch((cause: Error) => Promise.reject(connectionRefused(address, cause, security)));
     return new Promise((resolve, reject) => {
-      const intake = new Intake((isGreeting) => greeted(isGreeting));
-      const name = new Lookup();
       const socket = security === undefined
-        ? connect({ ...place, lookup: name.lookup, onread: intake.onread })
-        : connectSecured({ ...place, lookup: name.lookup, ...security.connecting() });
-      socket.setNoDelay(true);
-      const timer = setTimeout(() => {
-        socket.destroy(notInTime(connectTimeoutMs, socket, name));
-      }, connectTimeoutMs);
+        ? plain
+        : connectSecured({ socket: plain, ...security.connecting() });
+      const timer = setTimeout(() => socket.destroy(notInTime(connectTimeoutMs)), leftMs);
       let error: Error | undefined;
       const refuse = (): void => {
         clearTimeout(timer);
@@ -85,7 +84,7 @@ class StreamTransport implements Transport {
         socket.destroy();
       });
       socket.on('close', refuse);
-      const greeted = (isGreeting: boolean): void => {
+      greeted = (isGreeting) => {
         if (!isGreeting) {
           socket.destroy(new Error('what answers there is no transport of this kind'));
           return;
@@ -97,9 +96,10 @@ class StreamTransport implements Transport {
         setImmediate(() => connection.attach(handler));
         resolve(connection);
       };
-      socket.once(security === undefined ? 'connect' : 'secureConnect', () => {
+      if (security === undefined) sendGreeting(socket);
+      else socket.once('secureConnect', () => {
         sendGreeting(socket);
-        if (security !== undefined) intake.readFrom(socket);
+        intake.readFrom(socket);
       });
     });
   }

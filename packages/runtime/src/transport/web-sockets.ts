@@ -13,7 +13,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import type { Connection, ConnectionHandler, Listener } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import type { Place } from './addresses.js';
-import { Lookup } from './lookup.js';
+import { dial } from './dial.js';
 import type { ResolvedOptions } from './options.js';
 import {
   connectionClosed, connectionLost, connectionRefused, frameArrivedTooLarge, frameRefusedTooLarge,
@@ -197,18 +197,21 @@ export function listen(
   return listener.bind(place, address);
 }
 
-export function connect(
+export async function connect(
+  place: Place,
   address: string,
   handler: ConnectionHandler,
   options: ResolvedOptions,
 ): Promise<Connection> {
+  const { connectTimeoutMs, security } = options;
+  const { socket: plain, leftMs } = await dial(place, connectTimeoutMs)
+    .catch((cause: Error) => Promise.reject(connectionRefused(address, cause, security)));
   return new Promise((resolve, reject) => {
-    const { connectTimeoutMs, security } = options;
     let upgrade: ClientRequest | undefined;
-    const name = new Lookup();
     const socket = new TellingSocket(address, {
-      lookup: name.lookup,
-      ...security?.connecting(),
+      ...(security === undefined
+        ? { createConnection: () => plain }
+        : { socket: plain, ...security.connecting() }),
       ...socketOptions(options),
       followRedirects: false,
       finishRequest: (request) => void (upgrade = request.end()),
@@ -219,9 +222,9 @@ export function connect(
       reject(connectionRefused(address, cause, security));
     };
     const timer = setTimeout(() => {
-      refuse(notInTime(connectTimeoutMs, upgrade?.socket ?? null, name));
+      refuse(notInTime(connectTimeoutMs));
       socket.terminate();
-    }, connectTimeoutMs);
+    }, leftMs);
     socket.once('error', refuse);
     socket.once('open', () => {
       clearTimeout(timer);

@@ -27,9 +27,9 @@ export function wsTransport(given: SecuredTransportOptions = {}): Transport {
       return listen(place, address, accept, options);
     },
     async connect(address, handler) {
-      parse(address);
+      const place = parse(address);
       const { connect } = await import('./web-sockets.js');
-      return connect(address, handler, options);
+      return connect(place, address, handler, options);
     },
   };
 }

@@ -48,3 +48,11 @@ it('the root of a script behind a symbolic link is where its modules say that th
   expect(parse(join(folder, 'current', 'main.mjs')).root)
     .toBe(pathToFileURL(`${folder}/release/`).href);
 });
+
+it('a list in the file is not taken for one name with commas', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ganglion-node-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const config = join(folder, 'node.json');
+  writeFileSync(config, JSON.stringify({ folder: ['a', 'b'] }));
+  expect(() => parse('--config', config)).toThrow('folder takes one value, and no list');
+});

@@ -24,6 +24,7 @@ const WORKERS_MAX = 1_024;
 const LISTEN = 'tcp://127.0.0.1:7420';
 const CLUSTER = 'ganglion';
 const ADDRESSES = ['listen', 'public', 'join', 'dns', 'etcd'] as const;
+const LISTS: readonly string[] = ['join', 'tls', 'etcd', 'gpus'];
 
 /** Lines of help on the options, aligned. */
 export const NODE_HELP: string = `\
@@ -97,6 +98,8 @@ function lineOf(file: string, name: string, value: unknown): readonly string[] {
     throw usage(`--config ${file}: a file has no option ${JSON.stringify(name)}`);
   if (value === true) return [`--${name}`];
   if (value === false && OPTIONS[name as Name].type === 'boolean') return [];
+  if (Array.isArray(value) && !LISTS.includes(name))
+    throw usage(`--config ${file}: ${name} takes one value, and no list`);
   const parts: readonly unknown[] = [value].flat();
   if (parts.length === 0 && name === 'join') return [];
   if (parts.length === 0 || parts.some((part) => !['string', 'number'].includes(typeof part)))

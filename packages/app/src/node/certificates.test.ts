@@ -67,6 +67,8 @@ const pathWith = async (certificate: string, trusted: string): Promise<string[]>
 it('a certificate depends on its signers up to the root, and on no others', async () => {
   const trusted = authority.replaceAll(' CERTIFICATE', ' TRUSTED CERTIFICATE');
   expect(await pathWith(member, stranger + trusted)).toEqual([member, authority]);
+  expect(await pathWith(member.replaceAll(' CERT', ' X509 CERT'), authority))
+    .toEqual([member, authority]);
   expect(await pathWith(member + ended + authority, authority)).toEqual([member, authority]);
   for (const [chain, roots] of [[leaf + ended + middle, root], [leaf, middle + root]])
     expect(await pathWith(chain, roots)).toEqual([leaf, middle, root]);
@@ -78,6 +80,8 @@ it.each([
   ['has a root behind it that is not its own', leaf + authority, authority, /no chain leads/],
   ['has no root', leaf, middle, /signed by CN=middle, from which no chain leads to a root/],
   ['has a signer that has ended', leaf + ended, root, /CN=middle is valid .* 2021 GMT, and not/],
+  ['has such a signer among the trusted', leaf + middle, ended + root, /CN=middle is valid/],
+  ['is none', '', root, /the certificate file has no certificate/],
   [
     'has a damaged authority', member, authority + stranger.replace(/\n.*\n/, '\n'),
     /^certificate 2 of the authority file is damaged$/,

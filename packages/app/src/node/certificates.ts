@@ -12,7 +12,7 @@ import type { MutualTlsOptions } from '@ganglion/runtime';
 import type { PartContext } from './part.js';
 import { invalid } from './refusals.js';
 
-const PEM = /-----BEGIN (TRUSTED )?CERTIFICATE-----[^-]+-----END (TRUSTED )?CERTIFICATE-----/g;
+const PEM = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]+-----END \1-----/g;
 /** The wall clock may jump, so no timer waits for a date. */
 const LOOK_MS = 10_000;
 /** Of a certificate's life, at its end. */
@@ -36,14 +36,15 @@ function inOneLine(name: string | undefined): string {
 
 /**
  * From the node's certificate to a root that it trusts, if there is a way. Both files may have
- * several issues of one signer, and some that are not needed: of two, the one that lasts counts.
+ * several issues of one signer, and some that are not needed. As in OpenSSL a trusted one comes
+ * first; of two in one file, the one that lasts.
  */
 function pathOf(
   [own, ...intermediates]: readonly X509Certificate[],
   trusted: readonly X509Certificate[],
 ): readonly X509Certificate[] | undefined {
-  const unseen = new Set([...trusted, ...intermediates]
-    .toSorted((one, other) => Date.parse(other.validTo) - Date.parse(one.validTo)));
+  const unseen = new Set([trusted, intermediates].flatMap((file) =>
+    file.toSorted((one, other) => Date.parse(other.validTo) - Date.parse(one.validTo))));
   const from = (signed: X509Certificate): readonly X509Certificate[] | undefined => {
     if (trusted.includes(signed) && signed.issuer === signed.subject) return [signed];
     for (const signer of unseen) {
@@ -97,6 +98,7 @@ export async function requireAccepted(
   wallMs: number,
 ): Promise<readonly X509Certificate[]> {
   const chain = certificatesIn('certificate', texts.certificate);
+  if (chain.length === 0) throw invalid('the certificate file has no certificate');
   const own = chain.slice(0, 1);
   const path = pathOf(chain, certificatesIn('authority', texts.authority));
   requireInDate(own, wallMs);

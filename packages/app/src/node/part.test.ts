@@ -44,11 +44,16 @@ it.each<[string | RegExp, NodePart<keyof PartProducts>]>([
   ['were both given', tcp({ tls, secretFile: 's' })],
   [/^the certificate file cannot be read: ENOENT$/, tcp({ tls })],
   ['threshold is 0', swim({ detector: phiAccrual({ threshold: 0 }) })],
+  ['path is undefined, must be a text', seedFile({} as never)],
   ['network is moon', swim({ network: 'moon' as never })],
   ['raft has no option voters', raft({ voters: 3 } as never)],
   ['exports no transport under the name quic', { ...tcp(), name: 'quic' }],
 ])('a part is refused: %s', async (text, part) => {
   await expect(makePart(part, CONTEXT)).rejects.toThrow(text);
+});
+
+it.each([null, false, 'a secret'])('%j are no options of a part', (options) => {
+  expect(() => tcp(options as never)).toThrow(/^the options of tcp must be an object$/);
 });
 
 it('what cannot be a node is refused before a thread starts', () => {

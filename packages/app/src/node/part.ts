@@ -53,8 +53,9 @@ export interface PartFactory<K extends Kind, Options> {
 }
 
 /**
- * Declares a part. Its factory throws APP_OPTION_INVALID for options that cannot be cloned. They
- * can be read in the system's `options`, so a secret is given as the name of its file.
+ * Declares a part. Its factory throws APP_OPTION_INVALID for options that are no object or cannot
+ * be cloned. They can be read in the system's `options`, so a secret is given as the name of its
+ * file.
  * @param module URL of the module that exports the result under `name`
  */
 export function nodePart<K extends Kind, Options extends object>(
@@ -64,6 +65,8 @@ export function nodePart<K extends Kind, Options extends object>(
   create: PartFactory<K, Options>['create'],
 ): PartFactory<K, Options> {
   const describe = (options: unknown = {}): NodePart<K> => {
+    if (typeof options !== 'object' || options === null)
+      throw invalid(`the options of ${name} must be an object`); // not shown: it may be a secret
     try {
       return { kind, module, name, options: structuredClone(options) };
     } catch {

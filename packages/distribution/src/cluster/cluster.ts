@@ -163,8 +163,9 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const hasRaft = options.consensus === undefined;
   const disk = await NodeDisk.open({ ...options, hasRaft });
   let node: ClusterNode | undefined;
+  let founded: Promise<void> | undefined;
   // The folder is another's only after the last write.
-  ends.add(() => Promise.allSettled([node?.saved()]).then(() => disk.close()));
+  ends.add(() => Promise.allSettled([node?.saved(), founded]).then(() => disk.close()));
   if (disk.record.clusterId === '') await requireNoLog(storage);
   else if (hasRaft) await requireRaftLog(storage);
   const port = await portOf(options, disk, (...peer) => node?.isSuperseded(...peer) === true);
@@ -220,6 +221,8 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   await node.load(snapshot);
   receiver = node;
   await node.enter(endMs);
+  // Its registry says so too, but may be written later, and be given up.
+  if (!hasRaft && isFounder) await (founded = disk.write({ isFounder: false }));
   return node;
 }
 

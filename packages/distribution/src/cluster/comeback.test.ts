@@ -1,7 +1,7 @@
 /** Nodes that start again, and what they refuse or say then. */
 import { memoryStorage } from '@ganglion/runtime';
 import { expect, it, vi } from 'vitest';
-import type { Committed, ConsensusStatus } from '../contract.js';
+import type { Committed, ConsensusStatus, MemberChange } from '../contract.js';
 import { ClusterMachines } from '../fixtures/cluster-machines.js';
 import { single } from '../single/single.js';
 import type { Cluster } from './cluster.js';
@@ -84,7 +84,57 @@ it('CLUSTER-C1: nor is a node ready whose consensus has no group', async () => {
     .rejects.toThrow('after 4000 ms the consensus of b has no group of the cluster shop');
 });
 
-it('CLUSTER-C1: nor does a node with another kind join', async () => {
+it('a consensus that stops while it has no group ends the wait at once', async () => {
+  const machines = new ClusterMachines();
+  const log = single({ id: 'a' });
+  const founding = { bootstrap: true, consensus: async () => new ConsensusFacade(log) };
+  await machines.pass(machines.join('a', founding));
+  const empty = new ConsensusFacade(log);
+  vi.spyOn(empty, 'members').mockReturnValue([]);
+  machines.time.timers.after(2_000, () => void empty.stop());
+  const joined = machines.join('b', { consensus: async () => empty });
+  await expect(machines.pass(joined.then(({ id }) => id)))
+    .rejects.toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
+});
+
+it('a node is in the group of a consensus from outside when it is ready', async () => {
+  const machines = new ClusterMachines();
+  const log = single({ id: 'a' });
+  const members = new Set(['a']);
+  class Growing extends ConsensusFacade {
+    override members(): readonly string[] {
+      return [...members];
+    }
+
+    override async changeMembers(change: MemberChange): Promise<void> {
+      await machines.time.timers.sleep(1_000);
+      if ('add' in change) members.add(change.add);
+    }
+  }
+  const consensus = async (): Promise<Growing> => new Growing(log);
+  await machines.pass(machines.join('a', { bootstrap: true, consensus }));
+  const joined = machines.join('b', { consensus }).then((b) => b.consensus.members());
+  expect(await machines.pass(joined)).toEqual(['a', 'b']);
+});
+
+it('CLUSTER-C1: a founder that has lost its registry founds no group again', async () => {
+  const storage = memoryStorage();
+  const { machines, nodes: [a], crashAll } = await started(['a'], { ...alone, storage });
+  const told: (readonly string[])[] = [];
+  await machines.pass(a.stop());
+  await crashAll();
+  await storage.remove('cluster/registry');
+  await machines.pass(machines.join('a', {
+    storage,
+    consensus: async ({ id, founders }) => {
+      told.push(founders);
+      return single({ id });
+    },
+  }));
+  expect(told).toEqual([[]]);
+});
+
+it('CLUSTER-C1: a node with another kind of consensus does not join', async () => {
   const { machines } = await started(['a'], alone);
   await expect(machines.pass(machines.join('b'))).rejects.toMatchObject({
     code: 'DISTRIBUTION_JOIN_REFUSED',
@@ -216,4 +266,12 @@ it('CARETAKER-1: nobody is removed when a partition of all from all heals', asyn
     await machines.time.run(10_000);
   }
   expect(machines.events.filter(({ kind }) => kind === 'removed')).toEqual([]);
+});
+
+it('members that are too few say whom they last failed to reach', async () => {
+  const { machines, crashAll } = await started(['a', 'b', 'c', 'd', 'e']);
+  await crashAll();
+  const both = Promise.all(['a', 'b'].map((id) => machines.join(id, { joinMs: 7_000 })
+    .then(() => 'ready', String)));
+  for (const reason of await machines.pass(both)) expect(reason).toMatch(/no leader .*; last: /);
 });

@@ -30,19 +30,19 @@ export class Comeback {
       await new Promise<void>((resolve, reject) => {
         this.#settle = { resolve, reject };
       });
-      // The others let it in whatever its own consensus is, where its calls would wait for ever.
-      while (this.#lacksGroup) {
-        if (clock.monotonicMs() >= endMs) throw this.#lateness(joinMs);
-        await timers.sleep(ASK_MS);
-      }
     } finally {
+      this.#settle = undefined;
       limit.cancel();
       telling.cancel();
     }
   }
 
+  /** The cluster has let this start in. */
   resolve(): void {
-    this.#settle?.resolve();
+    const settle = this.#settle;
+    if (settle === undefined) return;
+    if (this.#parts.options.consensus === undefined) settle.resolve();
+    else this.#enterGroup().then(settle.resolve, settle.reject);
   }
 
   reject(error: unknown): void {
@@ -56,6 +56,19 @@ export class Comeback {
     if (!(cause instanceof DistributionError)) return;
     const atMs = this.#parts.options.clock.monotonicMs();
     this.#refusal = { error: new DistributionError(cause.code, textOf(error)), atMs };
+  }
+
+  /** Of a consensus from outside. A node beside the group could not lead when the others go. */
+  async #enterGroup(): Promise<void> {
+    const { options: { id, timers }, consensus } = this.#parts;
+    // The others let it in whatever its own consensus is, where its calls would wait for ever.
+    while (this.#lacksGroup && this.#settle !== undefined) await timers.sleep(ASK_MS);
+    if (this.#settle === undefined || consensus.members().includes(id)) return;
+    await consensus.changeMembers({ add: id }).catch((error: unknown) => {
+      const isFixed =
+        error instanceof DistributionError && error.code === 'DISTRIBUTION_JOIN_REFUSED';
+      if (!isFixed) throw error;
+    });
   }
 
   get #lacksGroup(): boolean {
@@ -75,7 +88,7 @@ export class Comeback {
     }
     const last = this.#failure === undefined ? '' : `; last: ${textOf(this.#failure)}`;
     const what = swim.activeCount > 1
-      ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join`
+      ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join${last}`
       : `no other member of the cluster ${cluster} has answered within ${waitedMs} ms; ` +
         `asked: ${seedList.account}${last}`;
     return new DistributionError('DISTRIBUTION_NO_QUORUM', what + publicHint(publicAddress));

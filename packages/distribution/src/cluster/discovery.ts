@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { withoutLogin } from '@ganglion/runtime';
 import { DistributionError } from '../errors.js';
-import { requireInteger, requireText } from '../options.js';
+import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
 
 /** Asked for addresses again and again until another node is known. */
 export interface Discovery {
@@ -18,7 +18,10 @@ export const SEEDS_MAX = 64;
 
 const NO_SEEDS = 'nobody: give this node seeds, or have it found the cluster if there is none yet';
 
-/** A fixed list. @throws DistributionError DISTRIBUTION_OPTION_INVALID for anything else */
+/**
+ * A fixed list. Each address is that of one node: of a name that several have, one is asked.
+ * @throws DistributionError DISTRIBUTION_OPTION_INVALID for anything else
+ */
 export function seeds(addresses: readonly string[]): Discovery {
   if (!Array.isArray(addresses) || addresses.some((address) => typeof address !== 'string'))
     throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'seeds must be a list of addresses');
@@ -60,11 +63,13 @@ export function dns(host: string, port: number, options: DnsOptions = {}): Disco
     throw new DistributionError('DISTRIBUTION_OPTION_INVALID', message);
   }
   requireInteger('port', port, { min: 1, max: 65_535 });
+  refuseUnknownKeys('dns', options, ['protocol', 'resolve']);
   const { protocol = 'ws', resolve = (name) => lookup(name, { all: true }) } = options;
   return {
     name: `the addresses of ${host}`,
-    find: async () => (await resolve(host).catch(markNoRecord)).map(({ address }) =>
-      `${protocol}://${address.includes(':') ? `[${address}]` : address}:${port}`),
+    find: async () => (await Promise.resolve(host).then(resolve).catch(markNoRecord))
+      .map(({ address }) =>
+        `${protocol}://${address.includes(':') ? `[${address}]` : address}:${port}`),
   };
 }
 
@@ -86,12 +91,13 @@ function withoutComment(line: string): string {
  * One address a line; a `#` that begins a word begins a comment, so that none cuts an address with
  * a login in two. A comment whose first word ends in `@host:port` is taken for the rest of a login.
  * With more words between, `me:1234 # a b@host:1` is the address `me:1234`, which messages show.
- * The file may change at any time.
+ * The file may change at any time. @throws DistributionError DISTRIBUTION_OPTION_INVALID
  */
 export function seedFile(
   path: string,
   read: ReadFile = (name) => readFile(name, 'utf8'),
 ): Discovery {
+  requireText('path', path, 4_096);
   return {
     name: `the seeds in ${path}`,
     find: async () => (await read(path)).split('\n').map(withoutComment)

@@ -36,6 +36,7 @@ it.each([
   ['RUNTIME_CONNECTION_REFUSED', 'INVALID_PURPOSE'],
   ['RUNTIME_CONNECTION_REFUSED', 'EACCES'],
   ['RUNTIME_CONNECTION_REFUSED', 'EMFILE'],
+  ['RUNTIME_CONNECTION_REFUSED', 'EADDRNOTAVAIL'],
   ['RUNTIME_TRANSPORT_ADDRESS', undefined],
 ] as const)('ENTRANCE-1: a seed that fails with %s, %s is not absent', async (code, cause) => {
   const machines = new ClusterMachines({ bootstrap: true, joinMs: 2_000 });
@@ -53,6 +54,43 @@ it.each(['ECONNREFUSED', 'ENOENT', 'ETIMEDOUT'])('ENTRANCE-1: %s is absence', as
   vi.spyOn(transport, 'connect').mockRejectedValue(error);
   const options = { transport, discovery: seeds(['b']) };
   expect((await machines.pass(machines.join('a', options))).number).toBe(1);
+});
+
+it.each([
+  ['ETIMEDOUT', 'founds'], ['EACCES', 'waits'],
+])('ENTRANCE-1: with a seed whose second address fails with %s it %s', async (code, outcome) => {
+  const machines = new ClusterMachines({ bootstrap: true, joinMs: 2_000 });
+  const transport = memoryTransport();
+  const cause = new AggregateError([coded('ECONNREFUSED'), coded(code)]);
+  vi.spyOn(transport, 'connect')
+    .mockRejectedValue(new RuntimeError('RUNTIME_CONNECTION_REFUSED', 'as told', { cause }));
+  const joined = machines.join('a', { transport, discovery: seeds(['b']) });
+  expect(await machines.pass(joined.then(() => 'founds', () => 'waits'))).toBe(outcome);
+});
+
+it.each([
+  ['goes on refusing', Infinity, 'founds'], ['falls silent', 2_000, 'waits'],
+])('VACANCIES-1: beside slow seeds one %s', async (_what, backMs, outcome) => {
+  const machines = new ClusterMachines({ bootstrap: true, joinMs: 12_000 });
+  const { clock, timers } = machines.time;
+  const transport = memoryTransport();
+  const takenMs: Record<string, number> = { b: 0, c: 7_000, d: 10_000 };
+  vi.spyOn(transport, 'connect').mockImplementation(async (address) => {
+    const isBack = address === 'b' && clock.monotonicMs() >= backMs;
+    await timers.sleep(isBack ? 60_000 : takenMs[address]);
+    throw new RuntimeError('RUNTIME_CONNECTION_REFUSED', 'as told');
+  });
+  const joined = machines.join('a', { transport, discovery: seeds(['b', 'c', 'd']) });
+  expect(await machines.pass(joined.then(() => 'founds', () => 'waits'))).toBe(outcome);
+});
+
+it('a node whose seed leads to itself is told so', async () => {
+  const machines = new ClusterMachines({ joinMs: 2_000, discovery: seeds(['shop']) });
+  const transport = memoryTransport();
+  const connect = transport.connect.bind(transport);
+  vi.spyOn(transport, 'connect').mockImplementation((_address, handler) => connect('a', handler));
+  await expect(machines.pass(machines.join('a', { transport })))
+    .rejects.toThrow('; shop leads to this node itself');
 });
 
 it.each([

@@ -7,7 +7,7 @@
  *   or who is there refuses the handshake or is silent; and not after any member has answered, be
  *   it one without a leader.
  */
-import { RuntimeError, textOf, withoutLogin } from '@ganglion/runtime';
+import { textOf, withoutLogin } from '@ganglion/runtime';
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import type { ClusterMessage, RegistrySnapshot } from './messages.js';
@@ -16,6 +16,7 @@ import { drawToken } from './node-disk.js';
 import type { SeedList } from './seed-list.js';
 import type { Seeker } from './seekers.js';
 import { Seekers } from './seekers.js';
+import { isAbsence, Vacancies } from './vacancies.js';
 
 export interface EntranceParts {
   readonly disk: NodeDisk;
@@ -39,6 +40,7 @@ export interface EntranceParts {
 export const ASK_MS = 250;
 /** Nodes that are started together have met by then. */
 export const PATIENCE_MS = 3_000;
+const MIRROR = 'leads to this node itself, and a name of several nodes is for dns';
 
 /** The end of a sentence on a wait: questions arrive, whatever address they give for answers. */
 export function publicHint(publicAddress: string | undefined): string {
@@ -50,12 +52,13 @@ export function publicHint(publicAddress: string | undefined): string {
 export class Entrance {
   readonly #parts: EntranceParts;
   readonly #seekers: Seekers;
-  /** Addresses without a cluster, as they said or because nobody is there. */
-  readonly #settled = new Set<string>();
+  readonly #vacancies: Vacancies;
   #joined: Extract<ClusterMessage, { readonly kind: 'joined' }> | undefined;
   #error: Error | undefined;
   /** Why the last connection could not be made, as the end of a sentence. */
   #failure = '';
+  /** The same for an address at which this node has asked itself. */
+  #mirror = '';
   /** Of earlier nodes with this id. */
   #earlierStarts = 0;
   /** There is a cluster that cannot decide. */
@@ -64,6 +67,7 @@ export class Entrance {
   constructor(parts: EntranceParts) {
     const { id, disk, follows, followsDisk } = parts.disk.record;
     this.#parts = parts;
+    this.#vacancies = new Vacancies(parts.clock);
     this.#seekers = new Seekers({ id, disk, address: parts.address, follows, followsDisk });
   }
 
@@ -106,13 +110,13 @@ export class Entrance {
       send(message.address, { kind: 'waiting', asked: message.asked });
     } else if (message.kind === 'join') {
       const { seekers, address, asked, node } = message;
+      if (node.boot === boot) this.#mirror = `; ${withoutLogin(asked)} ${MIRROR}`;
       this.#seekers.merge(seekers, node.id);
       send(address, { kind: 'seekers', asked, seekers: this.#founders });
     } else if (message.kind === 'waiting') {
       this.#isWaiting = true;
-      this.#settled.delete(message.asked);
     } else if (message.kind === 'seekers') {
-      this.#settled.add(message.asked);
+      this.#vacancies.found(message.asked, true);
       this.#seekers.merge(message.seekers);
     } else if (message.kind === 'earlierStarts' && message.boot === boot) {
       this.#earlierStarts = Math.max(this.#earlierStarts, message.starts);
@@ -125,8 +129,7 @@ export class Entrance {
 
   /** No connection could be made. */
   failed(address: string, error: unknown): void {
-    if (isAbsence(error)) this.#settled.add(address);
-    else this.#settled.delete(address);
+    this.#vacancies.found(address, isAbsence(error));
     this.#failure = `; last: ${textOf(error)}`;
     const cause = error instanceof Error ? error.cause : undefined;
     // A port that refuses this node says what an operator must correct.
@@ -146,6 +149,7 @@ export class Entrance {
   #ask(): void {
     const { disk, address, reuseId, send } = this.#parts;
     const own = { node: disk.start, address, hasRaft: disk.record.hasRaft, reuseId };
+    this.#vacancies.ask(this.#addresses);
     for (const asked of this.#addresses)
       send(asked, { kind: 'join', ...own, asked, seekers: this.#founders });
   }
@@ -174,7 +178,7 @@ export class Entrance {
       return false;
     }
     const isAnswered = !seedList.hasFailed &&
-      this.#addresses.every((address) => this.#settled.has(address));
+      this.#addresses.every((address) => this.#vacancies.has(address));
     const hasMetMember = this.#joined !== undefined || this.#earlierStarts > 0 || this.#isWaiting;
     return isAnswered && !hasMetMember && this.#seekers.followers >= founders;
   }
@@ -184,7 +188,8 @@ export class Entrance {
     const { cluster, follows } = disk.record;
     if (this.#isWaiting) {
       return new DistributionError('DISTRIBUTION_NO_QUORUM',
-        `the cluster ${cluster} had no leader for ${waitedMs} ms who could let this node join`);
+        `the cluster ${cluster} had no leader for ${waitedMs} ms who could let this node join` +
+          this.#failure);
     }
     // Who follows a node that is gone is of no use to this one.
     const met = this.#seekers.followers;
@@ -197,19 +202,6 @@ export class Entrance {
       : `; this node leaves the founding to ${follows}, for as long as it has its storage`;
     return new DistributionError('DISTRIBUTION_CLUSTER_UNREACHABLE',
       `${what} within ${waitedMs} ms${bond}; asked: ${seedList.account}${this.#failure}` +
-        publicHint(this.#parts.publicAddress));
+        this.#mirror + publicHint(this.#parts.publicAddress));
   }
-}
-
-/** Of the system, where nobody is or no way leads. Those of a handshake are without number. */
-const ABSENCES: ReadonlySet<string> = new Set([
-  'ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'ETIMEDOUT', 'EHOSTDOWN', 'EHOSTUNREACH', 'ENETDOWN',
-  'ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT',
-]);
-
-/** False where somebody may be there, and for an address that is none. */
-function isAbsence(error: unknown): boolean {
-  if (!(error instanceof RuntimeError) || error.code !== 'RUNTIME_CONNECTION_REFUSED') return false;
-  const { code }: Partial<NodeJS.ErrnoException> = error.cause ?? {};
-  return code === undefined || ABSENCES.has(code);
 }

@@ -16,7 +16,7 @@ export interface NodeRecord extends NodeStart {
   readonly clusterId: string;
   /** Whether its nodes decide by their own Raft, or the option `consensus` does. */
   readonly hasRaft: boolean;
-  /** Whether this node founded it. */
+  /** Whether this node founded it. With a consensus from outside, only until that is done. */
   readonly isFounder: boolean;
   /** Of the cluster's log, when the node came to it with this disk. */
   readonly joinedIndex: number;

@@ -30,3 +30,14 @@ it('that a name once had no record is no answer to a later question', async () =
   }
   expect(failed).toEqual([false, false, true]);
 });
+
+it('nor is it to the very next one', async () => {
+  const { clock, run } = virtualTime();
+  const find = vi.fn<() => Promise<string[]>>(() => new Promise(() => undefined))
+    .mockRejectedValueOnce(new NoRecord('none'));
+  const list = new SeedList({ name: 'dns', find }, 'a', clock);
+  await list.refresh();
+  await run(1_000);
+  void list.refresh();
+  expect(list.hasFailed).toBe(true);
+});

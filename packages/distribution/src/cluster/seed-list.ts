@@ -45,12 +45,12 @@ export class SeedList {
     this.#nextMs = this.#clock.monotonicMs() + PATIENCE_MS * 2 ** this.#open;
     this.#open += 1;
     this.#failure ||= ' (no answer yet)';
+    this.#hasNoRecord = false;
     try {
       const found = await this.#discovery.find();
       this.#addresses = [...new Set(found)].filter((each) => each !== this.#own)
         .slice(0, SEEDS_MAX);
       this.#failure = '';
-      this.#hasNoRecord = false;
     } catch (error) {
       this.#failure = ` (${textOf(error)})`;
       this.#hasNoRecord = error instanceof NoRecord;

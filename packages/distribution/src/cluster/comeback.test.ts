@@ -88,13 +88,26 @@ it('a consensus that stops while it has no group ends the wait at once', async (
   const machines = new ClusterMachines();
   const log = single({ id: 'a' });
   const founding = { bootstrap: true, consensus: async () => new ConsensusFacade(log) };
-  await machines.pass(machines.join('a', founding));
+  const a = await machines.pass(machines.join('a', founding));
   const empty = new ConsensusFacade(log);
   vi.spyOn(empty, 'members').mockReturnValue([]);
   machines.time.timers.after(2_000, () => void empty.stop());
   const joined = machines.join('b', { consensus: async () => empty });
   await expect(machines.pass(joined.then(({ id }) => id)))
     .rejects.toMatchObject({ code: 'DISTRIBUTION_STOPPED' });
+  await machines.pass(a.stop());
+  await machines.time.run(5_000);
+  expect(machines.time.pending).toBe(0);
+});
+
+it('a node is not ready whose consensus fails to take it in', async () => {
+  const machines = new ClusterMachines();
+  const log = single({ id: 'a' });
+  const consensus = async (): Promise<ConsensusFacade> => new ConsensusFacade(log);
+  await machines.pass(machines.join('a', { bootstrap: true, consensus }));
+  vi.spyOn(log, 'changeMembers').mockRejectedValue(new Error('as told'));
+  await expect(machines.pass(machines.join('b', { consensus }).then(({ id }) => id)))
+    .rejects.toThrow('as told');
 });
 
 it('a node is in the group of a consensus from outside when it is ready', async () => {

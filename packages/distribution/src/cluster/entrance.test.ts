@@ -175,8 +175,9 @@ it('ENTRANCE-1: nor when a member without a leader has answered, and is gone the
   for (const id of ['b', 'c']) await machines.crash(id);
   await machines.time.run(5_000);
   machines.time.timers.after(2_000, () => void machines.crash('a'));
+  const message: unknown = expect.stringMatching(/had no leader .*; last: /);
   await expect(machines.pass(machines.join('d', { bootstrap: true }).then(({ id }) => id)))
-    .rejects.toMatchObject({ code: 'DISTRIBUTION_NO_QUORUM' });
+    .rejects.toMatchObject({ code: 'DISTRIBUTION_NO_QUORUM', message });
 });
 
 it('ENTRANCE-1: a discovery that never answers founds nothing, and ends with joinMs', async () => {

@@ -1,6 +1,7 @@
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 import type { Consensus } from '../contract.js';
+import { single } from '../single/single.js';
 import { boundByQuorum } from './quorum-bound.js';
 
 it('QUORUM-BOUND-1: a read that waits behind calls which are answered rejects none', async () => {
@@ -15,4 +16,11 @@ it('QUORUM-BOUND-1: a read that waits behind calls which are answered rejects no
   const outcomes = Promise.allSettled(indices.map((index) => bound.propose(Uint8Array.of(index))));
   await run(6_000);
   expect(await outcomes).toMatchObject(indices.map((value) => ({ value })));
+});
+
+it('CONSENSUS-5: a release that a stop overtakes resolves', async () => {
+  const bound = boundByQuorum(single({ id: 'a' }), { ...virtualTime(), quorumMs: 1_000 });
+  const lease = await bound.lease('trainer');
+  const [outcome] = await Promise.allSettled([lease.release(), bound.stop()]);
+  expect(outcome.status).toBe('fulfilled');
 });

@@ -143,7 +143,7 @@ export interface Consensus {
   /**
    * The bytes are copied.
    * @throws DistributionError DISTRIBUTION_COMMAND_TOO_LARGE; DISTRIBUTION_OPTION_INVALID for what
-   *   is no Uint8Array, or one whose buffer was transferred
+   *   is no Uint8Array. One whose buffer was transferred is refused too.
    */
   propose(command: Uint8Array): Promise<number>;
   read(): Promise<void>;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { seeds } from './cluster/discovery.js';
 import { etcd, joinCluster, links, nodeLoadProbe, openPort, raft } from './index.js';
-import { requireCommand } from './options.js';
+import { requireChange, requireCommand } from './options.js';
 import { resolveSingleOptions } from './single/options.js';
 
 const refusal = (text: string): unknown => expect.objectContaining({
@@ -29,4 +29,8 @@ it('a command whose buffer was transferred is refused, and an empty one is not',
   requireCommand(command);
   structuredClone(command, { transfer: [command.buffer] });
   expect(() => requireCommand(command)).toThrow(refusal('its buffer was transferred'));
+});
+
+it('an id that would not come out of UTF-8 as it went in is refused', () => {
+  expect(() => requireChange({ add: 'x\ud800' })).toThrow(refusal('add has half of a surrogate'));
 });

@@ -1,5 +1,5 @@
 /** Checks of options. Every refusal is one sentence naming the option, its value and the limit. */
-import { isUint8Array } from 'node:util/types';
+import { isBytes } from '@ganglion/runtime';
 import type { MemberChange } from './contract.js';
 import { DistributionError } from './errors.js';
 
@@ -49,6 +49,8 @@ export function requireText(name: string, value: string, lengthMax: number): voi
   if (value.length < 1 || value.length > lengthMax) {
     throw invalid(`${name} has ${value.length} characters, must have 1 to ${lengthMax}`);
   }
+  // It would come out of UTF-8 as another text.
+  if (!value.isWellFormed()) throw invalid(`${name} has half of a surrogate pair`);
 }
 
 /**
@@ -57,8 +59,11 @@ export function requireText(name: string, value: string, lengthMax: number): voi
  */
 export function requireLeaseName(name: string): void {
   requireText('name', name, 1_024);
-  // In UTF-8 two such names would be one.
-  if (/\p{Surrogate}/u.test(name)) throw invalid('name has half of a surrogate pair');
+}
+
+/** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
+export function requireBytes(what: string, bytes: Uint8Array): void {
+  if (!isBytes(bytes)) throw invalid(`the ${what} is no Uint8Array, or its buffer was transferred`);
 }
 
 /**
@@ -66,22 +71,10 @@ export function requireLeaseName(name: string): void {
  * @throws DistributionError DISTRIBUTION_OPTION_INVALID, DISTRIBUTION_COMMAND_TOO_LARGE
  */
 export function requireCommand(command: Uint8Array, bytesMax: number = Infinity): void {
-  if (!isUint8Array(command)) throw invalid('the command is no Uint8Array');
-  if (command.length === 0 && isDetached(command))
-    throw invalid('the bytes of the command are gone: its buffer was transferred or has shrunk');
+  requireBytes('command', command);
   if (command.length <= bytesMax) return;
   const message = `the command has ${command.length} bytes, the limit is ${bytesMax}`;
   throw new DistributionError('DISTRIBUTION_COMMAND_TOO_LARGE', message);
-}
-
-/** Node 20 has no `detached`. */
-function isDetached(bytes: Uint8Array): boolean {
-  try {
-    bytes.at(0);
-    return false;
-  } catch {
-    return true;
-  }
 }
 
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it is one, or not given. */
@@ -97,12 +90,17 @@ export function requireFounders(founders: readonly string[]): void {
   for (const id of founders) requireText('a founder', id, 128);
 }
 
-/** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it names one id. */
-export function requireChange(change: MemberChange): void {
-  if (typeof change !== 'object' || change === null)
-    throw invalid(`a change is ${String(change)}, must be an object with add or remove`);
+/**
+ * Gives a copy, which its caller cannot change any more.
+ * @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it names one id.
+ */
+export function requireChange(given: MemberChange): MemberChange {
+  if (typeof given !== 'object' || given === null)
+    throw invalid(`a change is ${String(given)}, must be an object with add or remove`);
+  const change = { ...given };
   if ('add' in change && 'remove' in change)
     throw invalid('a change has both add and remove, must have one of them');
   if ('add' in change) requireText('add', change.add, 128);
   else requireText('remove', change.remove, 128);
+  return change;
 }

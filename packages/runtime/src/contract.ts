@@ -73,7 +73,8 @@ export interface Log {
   /**
    * Appends without waiting for the disk; returns the record's index. The bytes are copied.
    * @throws RuntimeError RUNTIME_STORAGE_LIMIT for a record over the storage's limit,
-   *   RUNTIME_LOG_BUFFER_FULL if what was not yet synced would take more than its limit.
+   *   RUNTIME_LOG_BUFFER_FULL if what was not yet synced would take more than its limit,
+   *   RUNTIME_OPTION_INVALID for what is no Uint8Array, or one whose buffer was transferred.
    */
   append(bytes: Uint8Array): number;
   /** Resolves when every record appended before the call is on stable storage. */
@@ -105,7 +106,8 @@ export type LockAttempt =
  * Durable named files below one root, used by one process at a time: `lock` sees to that. A name is
  * a relative path of `/`-separated segments of letters, digits and `._-`, none of which begins with
  * a dot; all others are refused (RUNTIME_STORAGE_NAME). A name is that of a file, of a log or of a
- * lock. What the operating system refuses is RUNTIME_STORAGE_FAILED.
+ * lock. What the operating system refuses is RUNTIME_STORAGE_FAILED; what is no bytes, as in
+ * `Log.append`, RUNTIME_OPTION_INVALID.
  *
  * APPEND-1: what was appended is there, in order of the calls, when the process has ended after
  *   they resolved; of one that had not, any part of its bytes from their beginning may be there.
@@ -145,7 +147,11 @@ export interface Storage {
    *   RUNTIME_LOG_OPEN if the log is open already.
    */
   openLog(name: string): Promise<Log>;
-  /** Takes a lock that is free, without waiting for one that is not. */
+  /**
+   * Takes a lock that is free, without waiting for one that is not. A file of that name may be
+   * taken for what a crash has left of the lock, and is lost then.
+   * @throws RuntimeError RUNTIME_LOG_OPEN for the name of an open log.
+   */
   lock(name: string): Promise<LockAttempt>;
 }
 
@@ -242,7 +248,7 @@ export interface Connection {
    * is refused by an error was not sent, and the connection goes on.
    * @throws RuntimeError RUNTIME_FRAME_TOO_LARGE over the transport's `frameBytesMax`,
    *   RUNTIME_SEND_BUFFER_FULL over its limit of buffered bytes, RUNTIME_CONNECTION_CLOSED after
-   *   `close` or `onClose`.
+   *   `close` or `onClose`, RUNTIME_OPTION_INVALID for what is no bytes, as in `Log.append`.
    */
   send(frame: Uint8Array): void;
   /** Closes after what was sent; `onClose` follows on both ends. Closing twice is allowed. */

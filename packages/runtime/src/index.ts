@@ -1,4 +1,5 @@
 export { bytePool, type BytePool } from './byte-pool.js';
+export { isBytes } from './bytes.js';
 export { nodeClock } from './clock.js';
 export { nodeCpuYield } from './cpu-yield.js';
 export { msgpackCodec } from './codec/msgpack.js';

@@ -275,3 +275,10 @@ it('answers to another start of its id mean nothing to a node', async () => {
   await machines.time.run(2_000); // until gossip has told it of a
   expect(b.nodes()).toMatchObject([{ id: 'a' }, { id: 'b', start: 1 }]);
 });
+
+it('a device that would keep its node from reporting any load is refused', async () => {
+  const machines = new ClusterMachines({ bootstrap: true });
+  const gpus = [{ backend: 'cuda', name: 'one', memoryBytes: 1.5, driver: '1' }];
+  await expect(machines.pass(machines.join('a', { gpus }).then(({ id }) => id)))
+    .rejects.toThrow('each of gpus must have whole memoryBytes');
+});

@@ -201,6 +201,16 @@ export function requireReport(value: LoadReport): void {
   decode(report, encode(report, value));
 }
 
+/** False for a device of which no report could tell. */
+export function isReportable(device: GpuInfo): boolean {
+  try {
+    decode(gpu, encode(gpu, device));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 const messageForm = oneOf<ClusterMessage>({
   join: { node, address, asked: address, hasRaft: flag, reuseId: flag, seekers },
   seekers: { asked: address, seekers },

@@ -13,6 +13,7 @@ import {
 } from '../options.js';
 import type { Discovery } from './discovery.js';
 import { seeds } from './discovery.js';
+import { isReportable } from './messages.js';
 import { SEEKERS_MAX } from './seekers.js';
 
 /**
@@ -176,6 +177,10 @@ export function resolveClusterOptions(options: ClusterOptions): ResolvedClusterO
   requireText('address', resolved.address, 256);
   requireText('publicAddress', resolved.publicAddress ?? resolved.address, 256);
   requireInteger('gpus', resolved.gpus.length, { min: 0, max: MAX_GPUS_PER_NODE });
+  if (!resolved.gpus.every(isReportable)) {
+    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'each of gpus must have whole ' +
+      'memoryBytes, a backend of up to 64 characters, and a name and a driver of up to 256');
+  }
   for (const name of DURATIONS) requireInteger(name, resolved[name], { min: 1, max: 2 ** 31 - 1 });
   if (typeof resolved.reuseId !== 'boolean')
     throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'reuseId must be true or false');

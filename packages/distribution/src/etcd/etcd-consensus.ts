@@ -129,8 +129,8 @@ class EtcdConsensus implements Consensus {
     return this.#view.members();
   }
 
-  async changeMembers(change: MemberChange): Promise<void> {
-    requireChange(change);
+  async changeMembers(given: MemberChange): Promise<void> {
+    const change = requireChange(given);
     while (await this.#do({ kind: 'change', change }) === NOT_MADE) {
       this.#requireRunning();
       if (this.members().length > 1) continue;

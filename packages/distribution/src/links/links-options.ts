@@ -29,7 +29,7 @@ export interface LinksOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  /** Where a node listens; asked again whenever a connection is made. */
+  /** Where a node listens; asked again whenever a connection is made. It must not throw. */
   readonly addressOf: (id: string) => string | undefined;
   /**
    * Takes a frame of another node, which owns it from then on, and its attachment. Frames that came

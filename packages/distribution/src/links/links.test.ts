@@ -472,6 +472,8 @@ describe('CLUSTER-C8: links()', () => {
     };
     expect(refused('b', 65_537)).toMatchObject({ code: 'DISTRIBUTION_FRAME_TOO_LARGE' });
     expect(() => a.send('b', new Uint8Array(1), new Uint8Array(65_537))).toThrow('65537 bytes');
+    expect(() => a.send('b', 'text' as never)).toThrow('the frame is no Uint8Array');
+    expect(() => a.send('b', new Uint8Array(1), [] as never)).toThrow('the attachment is no');
     expect(() => a.send('b', new Uint8Array(1), new Uint8Array(10))).toThrow('one of 11 is too');
     expect(refused('b', 10)).toBeUndefined();
     expect(refused('b', 1)).toMatchObject({

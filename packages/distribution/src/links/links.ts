@@ -13,7 +13,7 @@
  */
 import type { Listener, Timer } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
-import { requireText } from '../options.js';
+import { requireBytes, requireText } from '../options.js';
 import type { LinkRefusal } from './arrivals.js';
 import { Arrivals } from './arrivals.js';
 import { Link } from './link.js';
@@ -35,7 +35,8 @@ export interface Links {
    * Takes a frame for a node; its bytes must not change until it arrived or came back. With an
    * attachment, any bytes that go with it, the frame has at most 16 KiB.
    * @throws DistributionError DISTRIBUTION_LINK_FULL if more than `bufferedBytesMax` would wait for
-   *   the node, DISTRIBUTION_FRAME_TOO_LARGE over the transport's limit, DISTRIBUTION_STOPPED
+   *   the node, DISTRIBUTION_FRAME_TOO_LARGE over the transport's limit, DISTRIBUTION_STOPPED,
+   *   DISTRIBUTION_OPTION_INVALID for what is no Uint8Array, or one whose buffer was transferred
    */
   send(to: string, frame: Uint8Array, attachment?: Uint8Array): void;
   /** Bytes that were taken for a node and are not known to have arrived. */
@@ -183,8 +184,10 @@ class NodeLinks implements Links {
   }
 }
 
-/** @throws DistributionError DISTRIBUTION_FRAME_TOO_LARGE */
-function requireLength(what: string, { length }: Uint8Array, limit: number): void {
+/** @throws DistributionError DISTRIBUTION_OPTION_INVALID, DISTRIBUTION_FRAME_TOO_LARGE */
+function requireLength(what: string, bytes: Uint8Array, limit: number): void {
+  requireBytes(what, bytes);
+  const { length } = bytes;
   if (length <= limit) return;
   const message = `the ${what} has ${length} bytes, the limit is ${limit}`;
   throw new DistributionError('DISTRIBUTION_FRAME_TOO_LARGE', message);

@@ -10,9 +10,11 @@
  *   that a snapshot could take their place.
  */
 import { DistributionError } from '../errors.js';
+import { requireBytes, requireText } from '../options.js';
 import type { Configuration, Entry, Letter, RaftMessage } from './contract.js';
 import { agreedIndex, membersOf, outcomeOf } from './configuration.js';
 import { FollowerProgress } from './follower-progress.js';
+import { ID_LENGTH_MAX } from './options.js';
 import type { ResolvedRaftNodeOptions } from './options.js';
 import type { RaftLog } from './raft-log.js';
 import { sizeOf } from './raft-log.js';
@@ -65,6 +67,7 @@ export class Leader {
 
   /** @throws DistributionError DISTRIBUTION_UNCOMMITTED_FULL */
   propose(data: Uint8Array): Entry {
+    requireBytes('command', data);
     const bytes = this.#uncommittedBytes + data.length;
     const { uncommittedBytesMax } = this.#parts.options;
     if (this.#uncommittedBytes > 0 && bytes > uncommittedBytesMax) {
@@ -77,6 +80,7 @@ export class Leader {
 
   /** @throws DistributionError DISTRIBUTION_CHANGE_PENDING */
   reconfigure(voters: readonly string[], learners: readonly string[]): void {
+    for (const id of [...voters, ...learners]) requireText('a member', id, ID_LENGTH_MAX);
     const { log, options, term } = this.#parts;
     const { index, configuration } = log.latest;
     const isLeading = log.termOf(log.committed) === term;

@@ -71,7 +71,7 @@ export const raftNodeDefaults: Readonly<Required<Omit<RaftNodeOptions, 'id' | 'r
 
 export type ResolvedRaftNodeOptions = Readonly<Required<RaftNodeOptions>>;
 
-const ID_LENGTH_MAX = 256;
+export const ID_LENGTH_MAX = 256;
 const TICKS_MAX = 1_000_000;
 
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */

@@ -166,8 +166,8 @@ export class RaftConsensus implements Consensus {
     return membersOf(this.#configuration);
   }
 
-  async changeMembers(change: MemberChange): Promise<void> {
-    requireChange(change);
+  async changeMembers(given: MemberChange): Promise<void> {
+    const change = requireChange(given);
     await this.read(); // or a configuration of the past might be taken for the decision
     this.#requireRunning();
     if (satisfies(this.#configuration, change)) return;

@@ -168,6 +168,12 @@ describe('CLUSTER-C7: the log', () => {
     expect(wire.commands('b')).toEqual(['x']);
   });
 
+  it('takes nothing into its log that a disk could not give back', () => {
+    const wire = led();
+    expect(() => wire.node('a').propose('text' as never)).toThrow('the command is no Uint8Array');
+    expect(() => wire.node('a').reconfigure(['a'], [7 as never])).toThrow('a member is 7');
+  });
+
   it('refuses commands beyond the bytes that may wait, and where nobody leads', () => {
     const wire = led({ uncommittedBytesMax: 8 });
     wire.propose('a', '12345');

@@ -84,9 +84,9 @@ export class RaftNode {
   }
 
   /**
-   * The bytes must not change any more.
-   * @returns where the command will be, if it is committed in this term.
-   * @throws DistributionError DISTRIBUTION_NOT_LEADER, DISTRIBUTION_UNCOMMITTED_FULL
+   * Says where the command will be, if it is committed in this term. Its bytes must not change.
+   * @throws DistributionError DISTRIBUTION_NOT_LEADER, DISTRIBUTION_UNCOMMITTED_FULL,
+   *   DISTRIBUTION_OPTION_INVALID
    */
   propose(data: Uint8Array): { readonly index: number; readonly term: number } {
     return this.#requireLeader().propose(data);
@@ -95,7 +95,7 @@ export class RaftNode {
   /**
    * Changes who takes part. It is done when an entry without `outgoing` is committed.
    * @throws DistributionError DISTRIBUTION_NOT_LEADER, DISTRIBUTION_CHANGE_PENDING while another
-   *   change, or the leader's first entry, is not committed.
+   *   change, or the leader's first entry, is not committed; DISTRIBUTION_OPTION_INVALID
    */
   reconfigure(voters: readonly string[], learners: readonly string[]): void {
     assert(voters.length > 0 && !voters.some((id) => learners.includes(id)), 'a role for each');

@@ -239,6 +239,14 @@ const memberCases: readonly ConformanceCase<ConsensusSubject>[] = [
     await c.read();
     assert.ok(!c.members().includes('stranger'), `${c.members()} after the removal`);
   }, (subject) => subject.joins),
+  withConsensus('CLUSTER-C7: a change is the one that it was at the call', async (consensus) => {
+    const change = { add: 'stranger' };
+    const changed = consensus.changeMembers(change);
+    change.add = 'another';
+    await changed;
+    await consensus.read();
+    assert.ok(consensus.members().includes('stranger'), `${consensus.members()} are members`);
+  }, (subject) => subject.joins),
   withConsensus('CONSENSUS-5: calls that are under way at stop are done or refused', async (c) => {
     const calls = Promise.allSettled([c.propose(bytes('a')), c.read()]);
     await c.stop();

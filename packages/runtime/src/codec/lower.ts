@@ -130,7 +130,8 @@ export class Lowering {
 
   #array(array: readonly unknown[], depth: number): readonly unknown[] {
     this.#take(1);
-    let lowered: unknown[] | undefined;
+    // The writer knows an array by this field, which may be one of its own.
+    let lowered = array.constructor === Array ? undefined : [...array];
     for (let index = 0; index < array.length; index += 1) {
       const before = array[index];
       const after = this.lower(before, depth);

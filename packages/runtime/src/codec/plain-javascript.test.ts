@@ -19,3 +19,9 @@ describe('CODEC-1: without the addon of msgpackr', () => {
     ]);
   });
 });
+
+it('CODEC-2: a field of an array is left out, also if it is named constructor', () => {
+  const codec = msgpackCodec();
+  const array = Object.assign([1, 2], { constructor: Object });
+  expect(codec.decode(codec.encode([array, 3]))).toEqual([[1, 2], 3]);
+});

@@ -1,6 +1,7 @@
 /** Storage in memory: the reference of what storage means. It lasts as long as the process. */
 import assert from 'node:assert/strict';
 
+import { requireBytes } from '../bytes.js';
 import type { LockAttempt, Log, LogRecord, Storage } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import { requireName } from './names.js';
@@ -31,6 +32,7 @@ class MemoryLog implements Log {
 
   append(bytes: Uint8Array): number {
     this.#requireOpen();
+    requireBytes('record', bytes);
     const { recordBytesMax, logBufferBytesMax } = this.#limits;
     if (bytes.length > recordBytesMax) {
       const message = `the record has ${bytes.length} bytes, the limit is ${recordBytesMax}`;
@@ -97,6 +99,7 @@ class MemoryStorage implements Storage {
 
   async replace(name: string, bytes: Uint8Array): Promise<void> {
     requireName(name);
+    requireBytes('content', bytes);
     this.#requireSize(name, bytes.length);
     this.#requireNoLog(name);
     this.#logs.delete(name);
@@ -105,6 +108,7 @@ class MemoryStorage implements Storage {
 
   async append(name: string, bytes: Uint8Array): Promise<void> {
     requireName(name);
+    requireBytes('content', bytes);
     const before = this.#files.get(name) ?? new Uint8Array();
     this.#requireSize(name, before.length + bytes.length);
     this.#requireNoLog(name);
@@ -142,6 +146,7 @@ class MemoryStorage implements Storage {
 
   async lock(name: string): Promise<LockAttempt> {
     requireName(name);
+    this.#requireNoLog(name);
     if (this.#locks.has(name)) return { kind: 'held', holder: 'this process' };
     this.#locks.add(name);
     let isTaken = true;

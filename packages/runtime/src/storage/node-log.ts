@@ -9,6 +9,7 @@
  */
 import assert from 'node:assert/strict';
 
+import { requireBytes } from '../bytes.js';
 import type { Log, LogRecord } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import { LogBatch } from './log-batch.js';
@@ -96,6 +97,7 @@ class NodeLog implements Log {
 
   append(bytes: Uint8Array): number {
     this.#requireOpen();
+    requireBytes('record', bytes);
     assert(!this.#truncating, 'no append while a truncate is running');
     const { recordBytesMax, logBufferBytesMax } = this.#parts.limits;
     if (bytes.length > recordBytesMax) {

@@ -8,6 +8,7 @@
 import { randomInt } from 'node:crypto';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 
+import { requireBytes } from '../bytes.js';
 import type { LockAttempt, Log, Storage } from '../contract.js';
 import { RuntimeError, textOf } from '../errors.js';
 import { requireInteger, requireOptions, requirePath } from '../options.js';
@@ -88,6 +89,7 @@ class NodeStorage implements Storage {
 
   replace(name: string, bytes: Uint8Array): Promise<void> {
     return this.#exclusive(name, async (path) => {
+      requireBytes('content', bytes);
       this.#requireSize(name, bytes.length);
       this.#requireNoLog(name);
       await this.#writeWhole(path, bytes);
@@ -96,6 +98,7 @@ class NodeStorage implements Storage {
 
   append(name: string, bytes: Uint8Array): Promise<void> {
     return this.#exclusive(name, async (path) => {
+      requireBytes('content', bytes);
       this.#requireNoLog(name);
       const file = await this.#openIfThere(path, 'update');
       if (file === undefined) {
@@ -163,7 +166,10 @@ class NodeStorage implements Storage {
 
   async lock(name: string): Promise<LockAttempt> {
     const lock = new ProcessLock(join(this.#root, name), this.#files, this.#processes);
-    const holder = await this.#exclusive(name, () => lock.take());
+    const holder = await this.#exclusive(name, () => {
+      this.#requireNoLog(name);
+      return lock.take();
+    });
     if (holder !== undefined) return { kind: 'held', holder: `process ${holder}` };
     return { kind: 'taken', release: () => this.#exclusive(name, () => lock.release()) };
   }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 
 import type { Log, LogRecord } from '../contract.js';
 import type { ConformanceCase } from './conformance.js';
+import { noBytes } from './no-bytes.js';
 import { appendAll, binary, bytes, contents, LIMITS, text, withStorage } from './storage-scene.js';
 import type { StorageSubject } from './storage-scene.js';
 
@@ -35,6 +36,18 @@ export const logCases: readonly ConformanceCase<StorageSubject>[] = [
     await Promise.all(syncs);
     assert.deepEqual(await contents(log), ['0:a', '1:b', '2:c']);
     await log.close();
+  }),
+  withStorage('LOG-3: a wrong call is refused, and harms no record', async (storage) => {
+    const log = await storage.openLog('log');
+    appendAll(log, ['a']);
+    for (const wrong of noBytes())
+      assert.throws(() => log.append(wrong), { code: 'RUNTIME_OPTION_INVALID' });
+    await assert.rejects(storage.lock('log'), { code: 'RUNTIME_LOG_OPEN' });
+    appendAll(log, ['b']);
+    await log.close();
+    const later = await storage.openLog('log');
+    assert.deepEqual(await contents(later), ['0:a', '1:b']);
+    await later.close();
   }),
   withStorage('LOG-3: append copies its bytes', async (storage) => {
     const log = await storage.openLog('log');

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 
 import type { Storage } from '../contract.js';
 import type { ConformanceCase } from './conformance.js';
+import { noBytes } from './no-bytes.js';
 import { crashCases } from './storage-crashes.js';
 import { logCases } from './storage-logs.js';
 import { binary, bytes, LIMITS, text, withStorage } from './storage-scene.js';
@@ -34,6 +35,12 @@ const fileCases: readonly ConformanceCase<StorageSubject>[] = [
     await Promise.all([first, second, removed, third]);
     assert.equal(text(await between), 'first');
     assert.equal(text(await storage.read('a')), 'third');
+  }),
+  withStorage('STORAGE: what is no bytes is refused, and changes no file', async (storage) => {
+    await storage.replace('a', bytes('content'));
+    for (const wrong of noBytes()) for (const method of ['replace', 'append'] as const)
+      await assert.rejects(storage[method]('a', wrong), { code: 'RUNTIME_OPTION_INVALID' });
+    assert.equal(text(await storage.read('a')), 'content');
   }),
   withStorage('STORAGE: the caller owns what read gave', async (storage) => {
     await storage.replace('a', bytes('content'));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 
 import type { ConformanceCase } from './conformance.js';
+import { noBytes } from './no-bytes.js';
 import { codeOf, LIMITS, Peer, setScene, withPair } from './transport-scene.js';
 import type { TransportSubject } from './transport-scene.js';
 import { strangerCases } from './transport-strangers.js';
@@ -33,6 +34,14 @@ const frameCases: readonly ConformanceCase<TransportSubject>[] = [
     for (const text of sent) client.send(text);
     await client.until(() => server.frames.length >= sent.length);
     assert.deepEqual(server.frames, sent);
+  }),
+  withPair('TRANSPORT-1: what is no bytes is refused, alone', async (client, server) => {
+    client.send('before');
+    for (const wrong of noBytes())
+      assert.throws(() => client.connection.send(wrong), { code: 'RUNTIME_OPTION_INVALID' });
+    client.send('after');
+    await client.until(() => server.frames.length >= 2);
+    assert.deepEqual(server.frames, ['before', 'after']);
   }),
   withPair('TRANSPORT-1: an empty frame is a frame', async (client, server) => {
     client.send('');

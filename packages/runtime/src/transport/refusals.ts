@@ -1,4 +1,5 @@
 /** Errors that every transport gives, so that all of them say the same. */
+import { requireBytes } from '../bytes.js';
 import type { Refusals } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import type { TransportLimits } from './options.js';
@@ -73,13 +74,14 @@ export function frameRefusedTooLarge(remote: string): RuntimeError {
 
 /**
  * Checks a frame before it is taken.
- * @throws RuntimeError RUNTIME_FRAME_TOO_LARGE or RUNTIME_SEND_BUFFER_FULL
+ * @throws RuntimeError RUNTIME_OPTION_INVALID, RUNTIME_FRAME_TOO_LARGE, RUNTIME_SEND_BUFFER_FULL
  */
 export function requireRoom(
   frame: Uint8Array,
   bufferedBytes: number,
   limits: Required<TransportLimits>,
 ): void {
+  requireBytes('frame', frame);
   if (frame.length > limits.frameBytesMax) {
     const message = `the frame has ${frame.length} bytes, the limit is ${limits.frameBytesMax}`;
     throw new RuntimeError('RUNTIME_FRAME_TOO_LARGE', message);

@@ -21,6 +21,7 @@ import {
 /** What waits for the end of a pass at most, and what the socket has at once at least. */
 const PASS_BYTES = 65_536;
 const SOCKET_BYTES = 1_048_576;
+const TRANSFERRED = 'the buffer of a frame was transferred before that was sent';
 
 /** See the file's header. */
 export class StreamConnection implements Connection {
@@ -109,7 +110,9 @@ export class StreamConnection implements Connection {
     const socket = this.#socket;
     if (!this.#writer.isOnePiece) socket.cork();
     while (this.#writer.bytes > 0 && socket.writableLength < SOCKET_BYTES) {
-      socket.write(this.#writer.take());
+      const piece = this.#writer.take();
+      if (piece.length === 0) return void socket.destroy(new Error(TRANSFERRED));
+      socket.write(piece);
     }
     socket.uncork();
     if (this.#ending !== undefined && this.#writer.bytes === 0) socket.end();

@@ -78,6 +78,17 @@ describe('tcpTransport against peers that misbehave', () => {
     });
   });
 
+  it('RUNTIME_CONNECTION_LOST: a frame whose buffer is transferred while it waits', async () => {
+    const { listener } = await tcpListening();
+    const client = observer();
+    const frame = new Uint8Array(40_000);
+    (await tcpTransport().connect(listener.address, client)).send(frame);
+    structuredClone(frame, { transfer: [frame.buffer] });
+    await expect(client.closed).resolves.toMatchObject({
+      code: 'RUNTIME_CONNECTION_LOST', message: expect.stringContaining('transferred') as string,
+    });
+  });
+
   it('RUNTIME_CONNECTION_LOST: a peer that ends inside a frame', async () => {
     const { listener, server } = await tcpListening();
     const { socket } = stranger(listener.address);

@@ -52,6 +52,8 @@ export class Peer implements PackTarget {
   readonly keys = new Map<number, StandIn>();
   /** Each makes one of `keys`, for which there was no room when it was told. */
   readonly lateKeys = new Map<number, () => void>();
+  /** Those of them that only mail may name which has come already. */
+  readonly spentKeys: number[] = [];
   /** Index here by its number there; undefined for one that differs here. */
   readonly behaviours = new Map<number, number | undefined>();
   /** By `idKey` of the actor (STAND-IN-1). */

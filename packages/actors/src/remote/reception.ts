@@ -50,8 +50,6 @@ export interface ReceptionParts extends Pick<ExchangeParts, 'thread' | 'seat' | 
 /** See the file's header. */
 export class Reception {
   readonly #parts: ReceptionParts;
-  /** Of `Peer.lateKeys`, those that no frame will name any more. */
-  readonly #spent: { readonly peer: Peer; readonly key: number }[] = [];
   #toldMs = -Infinity;
   #untold = 0;
 
@@ -67,8 +65,8 @@ export class Reception {
         seat.refuse(from);
     });
     attachments.free(parcel.attachment);
-    if (this.#spent.length > 0 && !this.#parts.incoming.waits)
-      for (const spent of this.#spent.splice(0)) spent.peer.lateKeys.delete(spent.key);
+    if (peer !== undefined && peer.spentKeys.length > 0 && !this.#parts.incoming.waits)
+      for (const key of peer.spentKeys.splice(0)) peer.lateKeys.delete(key);
   }
 
   /** See RECEPTION-1. */
@@ -161,7 +159,7 @@ export class Reception {
       make();
       handOns.resolved(peer, kept);
     });
-    this.#spent.push({ peer, key });
+    peer.spentKeys.push(key);
   }
 
   /** A frame about an actor of this node. */

@@ -75,6 +75,16 @@ it('a silent address does not hold up the next, and is given up then', async () 
   expect(silent().destroyed).toBe(true);
 });
 
+it('the families take turns, and addresses that had none are not called silent', async () => {
+  resolveTo('::1', '::2', '::3', '127.0.0.1', '::4');
+  const tried = vi.spyOn(Socket.prototype, 'connect').mockReturnThis();
+  const connecting = tcpTransport({ connectTimeoutMs: 600 }).connect('tcp://shop:1', observer());
+  await expect(connecting)
+    .rejects.toMatchObject({ cause: { errors: [{ code: 'ETIMEDOUT' }, { code: 'ECANCELED' }] } });
+  expect(tried.mock.calls.flat(2).filter(Boolean).slice(0, 2))
+    .toMatchObject([{ host: '::1' }, { host: '127.0.0.1' }]);
+});
+
 it('a refusal tells what became of each address', async () => {
   resolveTo('::1', '127.0.0.1');
   const silent = holdNext(() => undefined);
@@ -89,10 +99,14 @@ it('a refusal tells what became of each address', async () => {
 it.each([
   ['::1', 'IPv4', 'EAFNOSUPPORT'],
   ['::1', 'IPv6', 'EADDRNOTAVAIL'],
+  ['::1', 'a sandbox', 'EADDRNOTAVAIL'],
   ['127.0.0.1', 'IPv4', 'EADDRNOTAVAIL'],
 ])('no local address for %s on a machine with %s is %s', async (address, family, code) => {
   resolveTo(address);
-  vi.spyOn(os, 'networkInterfaces').mockReturnValue({ lo: [{ family }] as never });
+  vi.spyOn(os, 'networkInterfaces').mockImplementation(() => {
+    if (family === 'a sandbox') throw new Error('as told');
+    return { lo: [{ family }] as never };
+  });
   holdNext((_go, socket) => socket.destroy(Object.assign(new Error(), { code: 'EADDRNOTAVAIL' })));
   await expect(tcpTransport().connect('tcp://shop:1', observer()))
     .rejects.toMatchObject({ cause: { code } });

@@ -17,27 +17,44 @@ type Failure = NodeJS.ErrnoException;
 /** RFC 8305, section 8. */
 const ATTEMPT_DELAY_MS = 250;
 
+/** Like one of the system. */
+function failureOf(code: string, message: string): Failure {
+  return Object.assign(new Error(message), { code, syscall: 'connect' });
+}
+
+/** The two families in turns, for one may be lost on the way (RFC 8305, section 4). */
+function inTurns(hosts: readonly string[]): readonly string[] {
+  const first = hosts.filter((host) => isIPv6(host) === isIPv6(hosts[0]));
+  const other = hosts.filter((host) => !first.includes(host));
+  return hosts.flatMap((_, at) => [...first.slice(at, at + 1), ...other.slice(at, at + 1)]);
+}
+
 function placesOf(place: Place, timeoutMs: number): Promise<readonly Place[]> {
   if ('path' in place) return Promise.resolve([place]);
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      const silence = new Error(`no resolver has answered for its name in ${timeoutMs} ms`);
-      reject(Object.assign(silence, { code: 'EAI_AGAIN', syscall: 'getaddrinfo' }));
+      reject(failureOf('EAI_AGAIN', `no resolver has answered for its name in ${timeoutMs} ms`));
     }, timeoutMs);
     dns.lookup(place.host, { all: true, hints: dns.ADDRCONFIG }, (error, found) => {
       clearTimeout(timer);
-      if (error === null) resolve(found.map(({ address }) => ({ ...place, host: address })));
-      else reject(error);
+      if (error !== null) return reject(error);
+      resolve(inTurns(found.map(({ address }) => address)).map((host) => ({ ...place, host })));
     });
   });
+}
+
+function mayHaveIPv6(): boolean {
+  try {
+    return Object.values(os.networkInterfaces()).flat().some((own) => own?.family === 'IPv6');
+  } catch {
+    return true; // a sandbox may forbid the question
+  }
 }
 
 /** The system has one code for a machine without IPv6 and for one that is out of ports. */
 function toldApart(failure: Failure, place: Place): Failure {
   if (failure.code !== 'EADDRNOTAVAIL' || !('host' in place) || !isIPv6(place.host)) return failure;
-  const own = Object.values(os.networkInterfaces()).flat();
-  const hasIPv6 = own.some((address) => address?.family === 'IPv6');
-  return hasIPv6 ? failure : Object.assign(failure, { code: 'EAFNOSUPPORT' });
+  return mayHaveIPv6() ? failure : Object.assign(failure, { code: 'EAFNOSUPPORT' });
 }
 
 function inOne(failures: readonly Failure[]): Failure {
@@ -92,8 +109,9 @@ export async function dial(
       });
     };
     limit = setTimeout(() => {
-      const silence = new Error(`it has not answered in ${timeoutMs} ms`);
-      failures.push(Object.assign(silence, { code: 'ETIMEDOUT' }));
+      failures.push(failureOf('ETIMEDOUT', `it has not answered in ${timeoutMs} ms`));
+      if (untried.length > 0)
+        failures.push(failureOf('ECANCELED', `${untried.length} of its addresses had no turn`));
       fail();
     }, leftMs());
     tryNext();

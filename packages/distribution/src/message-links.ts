@@ -103,6 +103,14 @@ export class MessageLinks<Message> {
     }
   }
 
+  /** Closes the connection to a peer, if there is one: the next message makes another. */
+  hangUp(peer: string): void {
+    const connection = this.#links.get(peer)?.connection;
+    if (connection === undefined) return;
+    this.#links.delete(peer);
+    connection.close();
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const { connection } of this.#links.values()) connection?.close();

@@ -82,7 +82,15 @@ export class Caretaker {
     const { consensus } = this.#parts;
     const isOwn = 'remove' in change && change.remove === consensus.status().leader;
     const work = isOwn ? 'handOver' : 'duty';
-    if (!this.#underWay.has(work)) this.#do(consensus.changeMembers(change), work);
+    if (this.#underWay.has(work)) return;
+    const takesAll = 'add' in change && this.#parts.votersMax === Infinity;
+    this.#do(takesAll ? this.#addAll() : consensus.changeMembers(change), work);
+  }
+
+  /** They are not ready before: with one a tick, the last of a hundred would wait too long. */
+  async #addAll(): Promise<void> {
+    const { consensus } = this.#parts;
+    for (const add of this.#missing(consensus.members())) await consensus.changeMembers({ add });
   }
 
   /** A failure is no news: the next tick finds what is still to be done. */
@@ -134,8 +142,13 @@ export class Caretaker {
   }
 
   #addition(members: readonly string[]): MemberChange | undefined {
+    const [add] = this.#missing(members);
+    return add === undefined ? undefined : { add };
+  }
+
+  #missing(members: readonly string[]): readonly string[] {
     const { registry, isAlive } = this.#parts;
-    const missing = registry.nodes().find(({ id }) => !members.includes(id) && isAlive(id));
-    return missing === undefined ? undefined : { add: missing.id };
+    return registry.nodes().map(({ id }) => id)
+      .filter((id) => !members.includes(id) && isAlive(id));
   }
 }

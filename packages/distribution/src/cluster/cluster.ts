@@ -187,6 +187,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const seedList = new SeedList(discovery, address, clock);
   const entrance = new Entrance({
     ...options, endMs, disk, address, seedList, send, founders: foundersOf(options.bootstrap),
+    hangUp: (peer) => links.hangUp(peer),
   });
   receiver = entrance;
   const snapshot = disk.record.clusterId === '' ? await entrance.pass() : undefined;

@@ -3,6 +3,7 @@ import { memoryStorage } from '@ganglion/runtime';
 import { expect, it, vi } from 'vitest';
 import type { Committed, ConsensusStatus, MemberChange } from '../contract.js';
 import { ClusterMachines } from '../fixtures/cluster-machines.js';
+import { swimPresets } from '../membership/options.js';
 import { single } from '../single/single.js';
 import type { Cluster } from './cluster.js';
 import { ConsensusFacade } from './consensus-facade.js';
@@ -110,24 +111,58 @@ it('a node is not ready whose consensus fails to take it in', async () => {
     .rejects.toThrow('as told');
 });
 
-it('a node is in the group of a consensus from outside when it is ready', async () => {
-  const machines = new ClusterMachines();
+/** A cluster whose consensus is as etcd: a node leads or follows only once it was added. */
+async function withGrowingGroup(addMs: number, options: Partial<ClusterOptions>) {
   const log = single({ id: 'a' });
   const members = new Set(['a']);
   class Growing extends ConsensusFacade {
+    readonly #id: string;
+
+    constructor(id: string) {
+      super(log);
+      this.#id = id;
+    }
+
     override members(): readonly string[] {
       return [...members];
     }
 
+    override status(): ConsensusStatus {
+      const role = this.#id === 'a' ? 'leader' : 'follower';
+      return { ...super.status(), role, leader: members.has(this.#id) ? 'a' : undefined };
+    }
+
     override async changeMembers(change: MemberChange): Promise<void> {
-      await machines.time.timers.sleep(1_000);
+      const { timers } = machines.time;
+      while (!members.has(this.#id)) await timers.sleep(10);
+      await timers.sleep(addMs);
       if ('add' in change) members.add(change.add);
     }
   }
-  const consensus = async (): Promise<Growing> => new Growing(log);
-  await machines.pass(machines.join('a', { bootstrap: true, consensus }));
-  const joined = machines.join('b', { consensus }).then((b) => b.consensus.members());
+  const machines: ClusterMachines =
+    new ClusterMachines({ ...options, consensus: async ({ id }) => new Growing(id) });
+  await machines.pass(machines.join('a', { bootstrap: true }));
+  return machines;
+}
+
+it('a node is in a group from outside when it is ready, also after quorumMs', async () => {
+  const machines = await withGrowingGroup(3_000, { quorumMs: 1_000 });
+  const joined = machines.join('b').then((b) => b.consensus.members());
   expect(await machines.pass(joined)).toEqual(['a', 'b']);
+});
+
+it('one that is not taken in within joinMs says so', async () => {
+  const machines = await withGrowingGroup(9_000, { joinMs: 4_000 });
+  await expect(machines.pass(machines.join('b').then(({ id }) => id)))
+    .rejects.toThrow('after 4000 ms no leader of the cluster shop has taken b into its group');
+});
+
+it('many that join at once do not wait for a tick each', async () => {
+  const timings = { ...swimPresets.local, gossipIntervalMs: 500 };
+  const machines = await withGrowingGroup(1, { timings, joinMs: 4_000 });
+  const ids = Array.from({ length: 12 }, (_, n) => `n${n}`);
+  const joined = ids.map((id) => machines.join(id).then(({ node }) => node));
+  expect(await machines.pass(Promise.all(joined))).toEqual(ids);
 });
 
 it('CLUSTER-C1: a founder that has lost its registry founds no group again', async () => {

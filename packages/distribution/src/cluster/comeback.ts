@@ -11,6 +11,7 @@ export class Comeback {
   /** Why the last connection could not be made, and the last that a port refused. */
   #failure: unknown;
   #refusal: { readonly error: DistributionError; readonly atMs: number } | undefined;
+  #isBesideGroup = false;
 
   constructor(parts: ClusterNodeParts) {
     this.#parts = parts;
@@ -61,14 +62,27 @@ export class Comeback {
   /** Of a consensus from outside. A node beside the group could not lead when the others go. */
   async #enterGroup(): Promise<void> {
     const { options: { id, timers }, consensus } = this.#parts;
-    // The others let it in whatever its own consensus is, where its calls would wait for ever.
-    while (this.#lacksGroup && this.#settle !== undefined) await timers.sleep(ASK_MS);
-    if (this.#settle === undefined || consensus.members().includes(id)) return;
-    await consensus.changeMembers({ add: id }).catch((error: unknown) => {
-      const isFixed =
-        error instanceof DistributionError && error.code === 'DISTRIBUTION_JOIN_REFUSED';
-      if (!isFixed) throw error;
-    });
+    this.#isBesideGroup = true;
+    while (this.#settle !== undefined && !consensus.members().includes(id)) {
+      // The others let it in whatever its own consensus is, where its calls would wait for ever.
+      if (this.#lacksGroup) await timers.sleep(ASK_MS);
+      else if (await this.#askToBeAdded()) return;
+    }
+  }
+
+  /** False to ask again: in etcd a node hears of no leader until that has added it. */
+  async #askToBeAdded(): Promise<boolean> {
+    const { options: { id, timers }, consensus } = this.#parts;
+    try {
+      await consensus.changeMembers({ add: id });
+      return true;
+    } catch (error) {
+      const code = error instanceof DistributionError ? error.code : undefined;
+      if (code === 'DISTRIBUTION_JOIN_REFUSED') return true; // its members are the same for good
+      if (code !== 'DISTRIBUTION_NO_QUORUM') throw error;
+      await timers.sleep(ASK_MS);
+      return false;
+    }
   }
 
   get #lacksGroup(): boolean {
@@ -85,6 +99,10 @@ export class Comeback {
       return new DistributionError('DISTRIBUTION_NO_QUORUM',
         `after ${waitedMs} ms the consensus of ${id} has no group of the cluster ${cluster}: ` +
         'is it the one that all its nodes have had?');
+    }
+    if (this.#isBesideGroup) {
+      return new DistributionError('DISTRIBUTION_NO_QUORUM',
+        `after ${waitedMs} ms no leader of the cluster ${cluster} has taken ${id} into its group`);
     }
     const last = this.#failure === undefined ? '' : `; last: ${textOf(this.#failure)}`;
     const what = swim.activeCount > 1

@@ -84,6 +84,34 @@ it.each([
   expect(await machines.pass(joined.then(() => 'founds', () => 'waits'))).toBe(outcome);
 });
 
+it('VACANCIES-1: a seed that has answered and is switched off does not hold it up', async () => {
+  const machines = new ClusterMachines({ bootstrap: { expect: 2 }, joinMs: 30_000 });
+  const { timers } = machines.time;
+  const transport = memoryTransport();
+  const connect = transport.connect.bind(transport);
+  let isOff = false;
+  vi.spyOn(transport, 'connect').mockImplementation(async (address, handler) => {
+    if (address !== 'c') return connect(address, handler);
+    if (isOff) throw new RuntimeError('RUNTIME_CONNECTION_REFUSED', 'it is off');
+    const connection = await connect(address, handler);
+    const send = connection.send.bind(connection);
+    return Object.assign(connection, { send: (frame: Uint8Array) => isOff || send(frame) });
+  });
+  void machines.join('c', { transport, bootstrap: false, discovery: seeds([]) }).catch(String);
+  timers.after(1_000, () => (isOff = true));
+  const b = timers.sleep(3_000).then(() => machines.join('b', { transport }));
+  const nodes = await machines.pass(Promise.all([machines.join('a', { transport }), b]));
+  expect(nodes[1].id).toBe(nodes[0].id);
+});
+
+it('a node that may found says which address it waits for', async () => {
+  const machines = new ClusterMachines({ bootstrap: true, joinMs: 2_000 });
+  const transport = memoryTransport();
+  await transport.listen('c', () => ({ onFrame: () => undefined, onClose: () => undefined }));
+  await expect(machines.pass(machines.join('a', { transport })))
+    .rejects.toThrow('has answered within 2000 ms; one may be at c; asked');
+});
+
 it('a node whose seed leads to itself is told so', async () => {
   const machines = new ClusterMachines({ joinMs: 2_000, discovery: seeds(['shop']) });
   const transport = memoryTransport();

@@ -34,13 +34,14 @@ export interface EntranceParts {
   readonly timers: Timers;
   readonly random: Random;
   readonly send: (address: string, message: ClusterMessage) => void;
+  readonly hangUp: (address: string) => void;
 }
 
 /** From question to question. */
 export const ASK_MS = 250;
 /** Nodes that are started together have met by then. */
 export const PATIENCE_MS = 3_000;
-const MIRROR = 'leads to this node itself, and a name of several nodes is for dns';
+const MIRROR = 'leads to this node itself (if other nodes have that name too, use dns)';
 
 /** The end of a sentence on a wait: questions arrive, whatever address they give for answers. */
 export function publicHint(publicAddress: string | undefined): string {
@@ -147,9 +148,11 @@ export class Entrance {
   }
 
   #ask(): void {
-    const { disk, address, reuseId, send } = this.#parts;
+    const { disk, address, reuseId, send, hangUp } = this.#parts;
     const own = { node: disk.start, address, hasRaft: disk.record.hasRaft, reuseId };
     this.#vacancies.ask(this.#addresses);
+    // Only a new connection tells a process that is stopped from a machine that is off.
+    for (const overdue of this.#vacancies.takeOverdue()) hangUp(overdue);
     for (const asked of this.#addresses)
       send(asked, { kind: 'join', ...own, asked, seekers: this.#founders });
   }
@@ -167,6 +170,11 @@ export class Entrance {
     return [...new Set([...seedList.addresses, ...known])].filter((each) => each !== address);
   }
 
+  /** Addresses that may have a cluster. */
+  get #awaited(): readonly string[] {
+    return this.#addresses.filter((address) => !this.#vacancies.has(address));
+  }
+
   /** Whether this node founds the cluster now; if it is to follow another, it does from now on. */
   async #mayFound(): Promise<boolean> {
     const { disk, founders, seedList } = this.#parts;
@@ -177,8 +185,7 @@ export class Entrance {
       this.#seekers.follow(better);
       return false;
     }
-    const isAnswered = !seedList.hasFailed &&
-      this.#addresses.every((address) => this.#vacancies.has(address));
+    const isAnswered = !seedList.hasFailed && this.#awaited.length === 0;
     const hasMetMember = this.#joined !== undefined || this.#earlierStarts > 0 || this.#isWaiting;
     return isAnswered && !hasMetMember && this.#seekers.followers >= founders;
   }
@@ -193,15 +200,17 @@ export class Entrance {
     }
     // Who follows a node that is gone is of no use to this one.
     const met = this.#seekers.followers;
-    const isExpecting = founders !== Infinity && founders > 1 && follows === '';
+    const isExpecting = founders !== Infinity && met < founders && follows === '';
     const what = isExpecting
       ? `${met} of the ${founders} nodes that are to found the cluster ${cluster} have met`
       : `no member of the cluster ${cluster} has answered`;
+    const [awaited] = follows === '' && met >= founders ? this.#awaited : [];
+    const doubt = awaited === undefined ? '' : `; one may be at ${withoutLogin(awaited)}`;
     const bond = follows === ''
       ? ''
       : `; this node leaves the founding to ${follows}, for as long as it has its storage`;
     return new DistributionError('DISTRIBUTION_CLUSTER_UNREACHABLE',
-      `${what} within ${waitedMs} ms${bond}; asked: ${seedList.account}${this.#failure}` +
-        this.#mirror + publicHint(this.#parts.publicAddress));
+      `${what} within ${waitedMs} ms${doubt}${bond}; asked: ${seedList.account}` +
+        this.#failure + this.#mirror + publicHint(this.#parts.publicAddress));
   }
 }

@@ -43,6 +43,15 @@ export class Vacancies {
     for (const address of addresses) this.#known.set(address, this.#known.get(address) ?? unknown);
   }
 
+  /** Those whose finding has run out since the last call. */
+  takeOverdue(): readonly string[] {
+    const overdue = [...this.#known]
+      .filter(([address, { untilMs }]) => untilMs > -Infinity && !this.has(address));
+    for (const [address, { sinceMs }] of overdue)
+      this.#known.set(address, { sinceMs, untilMs: -Infinity });
+    return overdue.map(([address]) => address);
+  }
+
   /** An address has answered, or a connection to it has failed. */
   found(address: string, isVacant: boolean): void {
     const known = this.#known.get(address);

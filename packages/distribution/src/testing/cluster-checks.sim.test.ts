@@ -98,7 +98,8 @@ describe('CLUSTER-C9: the simulation of clusters', { tags: 'long' }, () => {
       finish: () => ({}),
     });
     let duplicates = 0;
-    const isMet = (): boolean => longestMs.disk > 500 && longestMs.hello > 1_100;
+    const isMet = (): boolean =>
+      longestMs.disk > 500 && longestMs.hello > 1_100 && duplicates > 100;
     for (let seed = 1; seed <= TRIES && !isMet(); seed += 1) {
       const { violations, counts } = await simulateCluster({
         seed, nodes: 5, windows: 4, faults: ['heal'], programs: [timing],

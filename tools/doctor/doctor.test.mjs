@@ -5,9 +5,10 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { addonStep } from '../bootstrap/addon.mjs';
 import { addonFile, root } from '../bootstrap/paths.mjs';
+import { benchesOf, GOALS } from '../speed/goals.mjs';
 import { addonRow, cpuLevels } from './checks.mjs';
 import { installPackages } from './install.mjs';
-import { missingPackages } from './peers.mjs';
+import { checkPeers, missingPackages } from './peers.mjs';
 import { formatGroups } from './table.mjs';
 
 const doctor = (...args) =>
@@ -100,6 +101,14 @@ describe('peers', () => {
     ];
     expect(missingPackages(rows)).toEqual(['g++', 'libdnnl-dev', 'libopenblas-dev']);
   });
+
+  test('every program that a goal without a GPU is measured against can be installed', () => {
+    const own = ['direct', 'net', 'one-worker', 'pytorch-default'];
+    const wanted = [...benchesOf(Object.values(GOALS).flat())].flatMap(([, peers]) => peers);
+    const known = [...own, ...checkPeers(root).map(({ name }) => name)];
+    expect(wanted).toContain('etcd');
+    expect(wanted.filter((peer) => !known.includes(peer))).toEqual([]);
+  }, 120_000);
 
   test('apt updates its lists, then installs', () => {
     const calls = [];

@@ -1,7 +1,7 @@
 /** The programs that `npm run bench` measures against, and the Debian packages that hold them. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { libraryPath, outputOf } from './system.mjs';
+import { libraryPath, outputOf, versionOf } from './system.mjs';
 
 const OTP = 'io:put_chars(erlang:system_info(otp_release)), halt().';
 const TORCH = 'import torch; print(torch.__version__)';
@@ -29,8 +29,9 @@ export const checkPeers = (root) => [
     'erlang',
     suffix('OTP ', outputOf('erl', '-noshell', '-eval', OTP)),
     ['erlang-base'],
-    'actors/*',
+    'actors/*, remote/*',
   ),
+  aptRow('etcd', versionOf('etcd', '--version'), ['etcd-server'], 'raft/*'),
   aptRow('caf', compilable('libcaf_core.so', 'caf/all.hpp'), ['g++', 'libcaf-dev'], 'actors/*'),
   npmRow(root, 'nact'),
   npmRow(root, 'xstate'),

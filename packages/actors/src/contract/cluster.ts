@@ -76,6 +76,8 @@ export interface ClusterSeat {
    * much waits for the node; the frame was not taken then.
    */
   send(to: string, frame: Uint8Array, attachment?: Uint8Array): void;
+  /** A hint that no frame follows in this turn. What is queued leaves without it too. */
+  flush?(): void;
   /** Bytes that `send` took and the node has not acknowledged. */
   bufferedBytes(to: string): number;
   /** A node has sent a malformed frame: its connection is closed, and counted. SEAT-1 holds. */

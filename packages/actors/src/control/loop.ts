@@ -9,7 +9,7 @@ import type { Sleeper } from '../sleeper.js';
 /** What the loop drives. */
 export interface LoopParts {
   readonly sleeper: Pick<Sleeper, 'hasWork' | 'trim' | 'sleep'>;
-  readonly poller: Pick<Poller, 'wait'> | undefined;
+  readonly poller: Pick<Poller, 'wait' | 'offerCpu'> | undefined;
   readonly hasLinks: boolean;
   readonly step: () => void;
   readonly isRunning: () => boolean;
@@ -21,24 +21,38 @@ export interface LoopParts {
 export async function runLoop(parts: LoopParts): Promise<void> {
   const { sleeper, hasLinks, step, isRunning, isDue } = parts;
   while (isRunning()) {
-    step();
-    if (!hasLinks || !(await poll(parts))) await sleeper.sleep(isDue);
+    if (hasLinks) await stepWhileMailFlows(parts);
+    else step();
+    await sleeper.sleep(isDue);
   }
 }
 
-/** Gives libuv one turn or more. True if there is work. */
-function poll({ sleeper, poller, isDue }: LoopParts): Promise<boolean> {
-  sleeper.trim();
-  return new Promise((resolve) => {
-    const yieldThenLook = (): void => {
-      if (poller?.wait() !== true) resolve(false);
-      else if (sleeper.hasWork) resolve(true);
-      else setImmediate(look);
+/** By callbacks: a promise for each step would lie on the way of every message. */
+function stepWhileMailFlows(parts: LoopParts): Promise<void> {
+  const { sleeper, poller, step, isRunning, isDue } = parts;
+  const isIdle = (): boolean => !sleeper.hasWork && !isDue();
+  const offerCpu = (): void => {
+    if (isIdle()) poller?.offerCpu();
+  };
+  return new Promise((resolve, reject) => {
+    const work = (): void => {
+      if (!isRunning()) return resolve();
+      try {
+        step();
+        sleeper.trim();
+        // After the reactions that write what the step has sent: its reader may need this CPU.
+        void Promise.resolve().then(offerCpu);
+        setImmediate(look);
+      } catch (error) {
+        reject(error);
+      }
     };
     const look = (): void => {
-      if (sleeper.hasWork || isDue()) resolve(true);
-      else yieldThenLook();
+      if (!isIdle()) work();
+      else if (poller?.wait() !== true) resolve();
+      else if (sleeper.hasWork) work();
+      else setImmediate(look);
     };
-    setImmediate(look);
+    work();
   });
 }

@@ -196,6 +196,7 @@ export class Exchange {
     const shipping = { ship: () => this.#ship(), hasMail: () => mail.notices.hasReady };
     shipCorked(shipping, this.#parts.poller);
     this.#peers.flush();
+    this.#parts.seat.flush?.();
     this.#looks.done(this.#waits());
   }
 

@@ -40,6 +40,15 @@ test.each<[string, (link: Link, isFull: boolean) => void]>([
   expect(tellsOf(link).map(({ payload }) => payload[0])).toEqual(taken);
 });
 
+test('the seat is flushed when it has the mail of a step', async () => {
+  const { link, system, total } = await scene(8);
+  const flushed: number[] = [];
+  Object.assign(link, { flush: () => void flushed.push(tellsOf(link).length) });
+  for (const by of [1, 2]) total.tell.add({ by });
+  await system.settle();
+  expect(flushed[0]).toBe(2);
+});
+
 test('many large messages do not keep those for another actor waiting', async () => {
   const { link, total, other, pass } = await scene(256);
   for (const each of [total, other])

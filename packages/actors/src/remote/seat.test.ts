@@ -60,6 +60,27 @@ test('ARCHITECTURE D4: neither heartbeats nor consensus wait behind a gradient',
   expect(a.seat.reports().map(({ phiScore }) => phiScore)).toEqual([0, 0]);
 });
 
+test('a flush of the seat is one of its links', async () => {
+  const { time, a, b } = await seats('a', 'b');
+  const lengths: number[] = [];
+  for (const { seat } of [a, b]) seat.take({
+    changed: () => undefined,
+    ended: () => undefined,
+    receive: (_from, frame) => void lengths.push(frame.length),
+    returned: () => undefined,
+    attachments: { allocate: () => undefined, free: () => undefined },
+  });
+  a.seat.send('b', new Uint8Array(1));
+  await time.run(1_000);
+  a.seat.send('b', new Uint8Array(2));
+  a.seat.flush?.();
+  // The connection is closed behind what it has already.
+  const closed = a.seat.close();
+  await time.run(1_000);
+  await closed;
+  expect(lengths).toEqual([1, 2]);
+});
+
 test('EXCHANGE-1: frames outlast a partition of any length that removes nobody', async () => {
   const ids = ['a', 'b', 'c'];
   const { time, network, a, b } = await seats(...ids);

@@ -87,6 +87,10 @@ class MemberSeat implements ClusterSeat {
     this.#links?.send(to, frame, attachment);
   }
 
+  flush(): void {
+    this.#links?.flush();
+  }
+
   bufferedBytes(to: string): number {
     return this.#links?.bufferedBytes(to) ?? 0;
   }

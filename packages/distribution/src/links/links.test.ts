@@ -130,6 +130,23 @@ describe('CLUSTER-C8: links()', () => {
     expect([told.length, seen.frames]).toEqual([14, 3]);
   });
 
+  it('write at a flush what waits, and what follows it later and in order', async () => {
+    const { network, told, start, pass } = linkScene();
+    const seen = { frames: 0 };
+    const a = await start('a', { transport: watched(memoryTransport({ network }), seen) });
+    await start('b');
+    a.send('b', bytes('1'));
+    await pass(50);
+    seen.frames = 0;
+    for (const text of ['2', '3']) a.send('b', bytes(text));
+    a.flush();
+    a.send('b', bytes('4'));
+    expect(seen.frames).toBe(1);
+    await pass(50);
+    expect(told).toEqual(['1', '2', '3', '4'].map((text) => `a to b: ${text}`));
+    expect(seen.frames).toBe(2);
+  });
+
   it('bring frames of all sizes over sockets', async () => {
     const { clock, timers, random } = nodeRuntime();
     const lengths = [1, 70_000, 0, 16_383, 16_384, 3_000_000, 2];

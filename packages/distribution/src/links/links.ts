@@ -39,6 +39,8 @@ export interface Links {
    *   DISTRIBUTION_OPTION_INVALID for what is no Uint8Array, or one whose buffer was transferred
    */
   send(to: string, frame: Uint8Array, attachment?: Uint8Array): void;
+  /** Lets what was sent leave now, for a caller who knows that nothing follows in this turn. */
+  flush(): void;
   /** Bytes that were taken for a node and are not known to have arrived. */
   bufferedBytes(to: string): number;
   /** Gives a node up: what waits for it comes back. Frames that are sent later begin anew. */
@@ -109,7 +111,19 @@ class NodeLinks implements Links {
     link.isDue = true;
     if (this.#due.push(link) > 1) return;
     // A tick that a promise reaction asks for comes when no other reaction is left.
-    void Promise.resolve().then(() => process.nextTick(() => this.#write()));
+    void Promise.resolve().then(() => {
+      if (this.#due.length > 0) process.nextTick(() => this.flush());
+    });
+  }
+
+  flush(): void {
+    const due = this.#due;
+    if (due.length === 0) return;
+    this.#due = [];
+    for (const link of due) {
+      link.isDue = false;
+      link.write();
+    }
   }
 
   bufferedBytes(to: string): number {
@@ -161,15 +175,6 @@ class NodeLinks implements Links {
     for (const [to, link] of this.#links) if (link.isEmpty) return this.forget(to);
     const message = `frames wait for ${this.#options.nodesMax} nodes, the limit is reached`;
     throw new DistributionError('DISTRIBUTION_LINK_FULL', message);
-  }
-
-  #write(): void {
-    const due = this.#due;
-    this.#due = [];
-    for (const link of due) {
-      link.isDue = false;
-      link.write();
-    }
   }
 
   #tick(): void {

@@ -250,7 +250,8 @@ struct SystemBlock {
   std::int32_t node;
   std::int32_t fenceMs;
   std::int32_t firstBehaviour;
-  std::uint8_t reserved[84];
+  std::int32_t bulkKiB;
+  std::uint8_t reserved[80];
 };
 static_assert(sizeof(SystemBlock) == 128);
 static_assert(offsetof(SystemBlock, actorsUsed) == 0);
@@ -264,7 +265,8 @@ static_assert(offsetof(SystemBlock, nameWaits) == 28);
 static_assert(offsetof(SystemBlock, node) == 32);
 static_assert(offsetof(SystemBlock, fenceMs) == 36);
 static_assert(offsetof(SystemBlock, firstBehaviour) == 40);
-static_assert(offsetof(SystemBlock, reserved) == 44);
+static_assert(offsetof(SystemBlock, bulkKiB) == 44);
+static_assert(offsetof(SystemBlock, reserved) == 48);
 
 struct ThreadBlock {
   std::int32_t sleeping;

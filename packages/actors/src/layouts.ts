@@ -260,7 +260,9 @@ export const SystemBlock = struct(128, {
   fenceMs: 'i32',
   /** 1 + the first entry of the directory's list; 0 = none (DIRECTORY-2). */
   firstBehaviour: 'i32',
-  reserved: ['u8', 84],
+  /** KiB of all attachments that have left or come, modulo 2^32 (bulk-traffic.ts). */
+  bulkKiB: 'i32',
+  reserved: ['u8', 80],
 });
 
 /**

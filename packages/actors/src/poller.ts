@@ -4,8 +4,9 @@
  *
  * POLLER-1: a wait is polled for at most POLL_MS; then the thread sleeps.
  * POLLER-2: it is a miss if nothing came in that time, or if a yield gave the CPU to a thread that
- *   kept it. After a miss nothing is polled for a pause, which misses double and hits shorten.
- *   A slow yield long after the last pause begins anew.
+ *   kept it. After a miss nothing is polled for a pause, which misses of its kind double and hits
+ *   shorten. A slow yield long after the last pause begins anew.
+ * POLLER-3: a pause for want of work ends when DENSE_WAITS sleeps in a row would have been hits.
  */
 import type { Clock } from '@ganglion/runtime/contract';
 
@@ -14,15 +15,36 @@ export const POLL_MS = 0.7;
 /** Less than the time slice of a thread that computes. A sleeper need not wait for its end. */
 const YIELD_MS_MAX = 1;
 const PAUSE = Object.freeze({ minMs: 0.05, maxMs: 250, afterMiss: 2, afterHit: 0.95 });
+/** More than a single request and its answers make. */
+const DENSE_WAITS = 16;
+
+/** POLLER-2, for one kind of miss. */
+class Pause {
+  untilMs = 0;
+  nextMs: number = PAUSE.minMs;
+
+  begin(nowMs: number): void {
+    this.untilMs = nowMs + this.nextMs;
+    this.nextMs = Math.min(PAUSE.maxMs, this.nextMs * PAUSE.afterMiss);
+  }
+
+  shortenNext(): void {
+    this.nextMs = Math.max(PAUSE.minMs, this.nextMs * PAUSE.afterHit);
+  }
+}
 
 /** See the file's header. */
 export class Poller {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #yieldCpu: () => void;
-  #isWaiting = false;
+  /** After nothing came. */
+  readonly #quiet = new Pause();
+  /** After a slow yield. */
+  readonly #crowded = new Pause();
+  /** The present wait; it is skipped during the pause `quiet`. */
+  #wait: 'none' | 'polled' | 'skipped' = 'none';
   #untilMs = 0;
-  #notBeforeMs = 0;
-  #pauseMs: number = PAUSE.minMs;
+  #denseWaits = 0;
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, yieldCpu: () => void) {
     this.#clock = clock;
@@ -32,28 +54,35 @@ export class Poller {
   /** A look found nothing. True if the caller is to look again, false if it is to sleep. */
   wait(): boolean {
     const beforeMs = this.#clock.monotonicMs();
-    if (beforeMs < this.#notBeforeMs) return false;
-    if (!this.#isWaiting) this.#untilMs = beforeMs + POLL_MS;
-    this.#isWaiting = true;
-    if (beforeMs >= this.#untilMs) return this.#miss(beforeMs);
-    return this.#yield(beforeMs);
+    if (beforeMs < this.#crowded.untilMs) return false;
+    const wait = beforeMs < this.#quiet.untilMs ? 'skipped' : 'polled';
+    if (wait !== this.#wait) this.#untilMs = beforeMs + POLL_MS;
+    this.#wait = wait;
+    if (wait === 'skipped') return false;
+    return beforeMs < this.#untilMs ? this.#yield(beforeMs) : this.#miss(this.#quiet, beforeMs);
   }
 
   /** Yields once, unless it pauses: for a caller that bounds its wait itself. */
   offerCpu(): void {
     const beforeMs = this.#clock.monotonicMs();
-    if (beforeMs >= this.#notBeforeMs) this.#yield(beforeMs);
+    if (beforeMs >= Math.max(this.#crowded.untilMs, this.#quiet.untilMs)) this.#yield(beforeMs);
   }
 
-  /** A look found work. */
+  /** A look found work, also after a sleep. */
   found(): void {
-    if (this.#isWaiting) this.#pauseMs = Math.max(PAUSE.minMs, this.#pauseMs * PAUSE.afterHit);
-    this.#isWaiting = false;
+    if (this.#wait === 'polled') {
+      this.#quiet.shortenNext();
+      this.#crowded.shortenNext();
+    } else if (this.#wait === 'skipped') {
+      this.#denseWaits = this.#clock.monotonicMs() < this.#untilMs ? this.#denseWaits + 1 : 0;
+      if (this.#denseWaits === DENSE_WAITS) this.#quiet.untilMs = 0;
+    }
+    this.#wait = 'none';
   }
 
   /** The caller expects nothing any more, and is to sleep. Neither a hit nor a miss. */
   giveUp(): false {
-    this.#isWaiting = false;
+    this.#wait = 'none';
     return false;
   }
 
@@ -61,14 +90,13 @@ export class Poller {
     this.#yieldCpu();
     const afterMs = this.#clock.monotonicMs();
     if (afterMs - beforeMs < YIELD_MS_MAX) return true;
-    if (beforeMs > this.#notBeforeMs + PAUSE.maxMs) this.#pauseMs = PAUSE.minMs;
-    return this.#miss(afterMs);
+    if (beforeMs > this.#crowded.untilMs + PAUSE.maxMs) this.#crowded.nextMs = PAUSE.minMs;
+    return this.#miss(this.#crowded, afterMs);
   }
 
-  #miss(nowMs: number): false {
-    this.#isWaiting = false;
-    this.#notBeforeMs = nowMs + this.#pauseMs;
-    this.#pauseMs = Math.min(PAUSE.maxMs, this.#pauseMs * PAUSE.afterMiss);
-    return false;
+  #miss(pause: Pause, nowMs: number): false {
+    pause.begin(nowMs);
+    this.#denseWaits = 0;
+    return this.giveUp();
   }
 }

@@ -83,6 +83,7 @@ const CASES: readonly Case[] = [
   ['remote', 'count', ['throughput'], /^sum 199990000$/],
   ['remote', 'pingpong', ['round_trip'], /^count 200$/],
   ['remote', 'bulk', ['bandwidth'], /^sum 2430$/],
+  ['remote', 'burst', ['round_trip'], /^count 50$/],
   ['remote', 'scatter', ['throughput'], /^sum 1999000$/],
   ['remote', 'keys', ['throughput'], /^sum 1999000$/],
   ['train', 'mlp', ['throughput', 'peak_memory'], /^weights [\da-f]{16}$/],

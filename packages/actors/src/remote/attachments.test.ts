@@ -1,6 +1,7 @@
 /** Large payloads between a node and one that is the test's. */
 import { msgpackCodec } from '@ganglion/runtime';
 import { expect, test, vi } from 'vitest';
+import { BulkTraffic } from '../bulk-traffic.js';
 import type { ActorRef } from '../contract/ref.js';
 import { textOf } from '../errors.js';
 import {
@@ -42,6 +43,18 @@ function attachmentFor({ link }: Near): Uint8Array {
   berth.set(encoded);
   return berth;
 }
+
+test('BULK-1: what leaves and what comes is counted', async () => {
+  const node = near();
+  const total = await standIn(node, 7);
+  const traffic = new BulkTraffic(node.system.main);
+  expect(traffic.isHeavy(0)).toBe(false);
+  total.tell.note('x'.repeat(600_000));
+  await node.system.settle();
+  expect([traffic.isHeavy(10), traffic.isHeavy(20)]).toEqual([true, false]);
+  node.link.handler?.attachments.allocate(600_000);
+  expect(traffic.isHeavy(30)).toBe(true);
+});
 
 test('ATTACHMENT-1: leaves without a copy, and frees its block when it arrived', async () => {
   const node = near();

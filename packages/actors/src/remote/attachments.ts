@@ -7,6 +7,7 @@
  * ATTACHMENT-2: what has come and must wait leaves the heap, but for some that are in at most an
  *   eighth of its segments. Else a message could wait for room that others have who wait for it.
  */
+import { BulkTraffic } from '../bulk-traffic.js';
 import { SHAREABLE_BYTES_MIN } from '../memory.js';
 import type { ActorThread } from '../thread.js';
 import { blockIn, payloadIn, takeBlock } from '../value-message.js';
@@ -17,6 +18,7 @@ const ATTACHED_BYTES_MIN = 16_384;
 /** See the file's header. */
 export class Attachments {
   readonly #thread: ActorThread;
+  readonly #traffic: BulkTraffic;
   /** By the bytes in them: the blocks of attachments that leave or arrive. */
   readonly #blocks = new Map<Uint8Array, number>();
   /** Those that wait in the heap. */
@@ -24,6 +26,7 @@ export class Attachments {
 
   constructor(thread: ActorThread) {
     this.#thread = thread;
+    this.#traffic = new BulkTraffic(thread);
   }
 
   /** Takes a large payload out of its slot, where it leaves none; undefined for all others. */
@@ -33,12 +36,14 @@ export class Attachments {
     const payload = payloadIn(thread, slot);
     if (payload.length < ATTACHED_BYTES_MIN) return undefined;
     this.#blocks.set(payload, takeBlock(thread, slot));
+    this.#traffic.add(payload.length);
     return payload;
   }
 
   /** Where an attachment is to arrive; undefined if the heap has no room now. */
   allocate(length: number): Uint8Array | undefined {
     const { heap, bytes } = this.#thread;
+    this.#traffic.add(length);
     const block = heap.tryAllocate(Math.max(length, SHAREABLE_BYTES_MIN));
     if (block === 0) return undefined;
     const at = heap.byteOffset(block);

@@ -1,7 +1,8 @@
 /** How an idle loop waits. Each look at its clock takes a microsecond. */
 import { virtualTime } from '@ganglion/runtime/testing';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
+import { BulkTraffic } from '../bulk-traffic.js';
 import { ThreadBlock } from '../layouts.js';
 import { Poller } from '../poller.js';
 import { steppedSystem } from '../testing/index.js';
@@ -46,6 +47,7 @@ async function start({ pollsForWork = false } = {}) {
     other,
     main: stepped.main,
     yieldsUs,
+    poller,
     tell: () => noter.tell.note(),
     wake: (woken: ActorThread, isAsleep = true) => () => {
       const word = woken.mail.threadBlock + sleeping;
@@ -109,6 +111,20 @@ test('LOOP-2: a worker that has woken itself waits for nobody', async () => {
 test('LOOP-2: in a cluster it polls on', async () => {
   const { awakeUs, wake, other, arrive } = await start({ pollsForWork: true });
   expect(await awakeUs({ 1: wake(other), 300: arrive })).toSatisfy(about(20 + 700));
+});
+
+test('BULK-1: in a cluster it sleeps at once after large payloads', async () => {
+  const { awakeUs, other } = await start({ pollsForWork: true });
+  new BulkTraffic(other).add(2 ** 20);
+  expect(await awakeUs({})).toSatisfy(about(20));
+  expect(await awakeUs({})).toSatisfy(about(20 + 700));
+});
+
+test('POLLER-3: in a cluster the poller hears of the end of a sleep', async () => {
+  const { awakeUs, poller } = await start({ pollsForWork: true });
+  const found = vi.spyOn(poller, 'found');
+  await awakeUs({});
+  expect(found).toHaveBeenCalledOnce();
 });
 
 test('LOOP-3: a spin offers the CPU, but not in its first 5 µs', async () => {

@@ -11,6 +11,7 @@
  *   takes cache lines from the sender, which costs that more than a message does.
  */
 import { setImmediate } from 'node:timers';
+import { BulkTraffic } from '../bulk-traffic.js';
 import { ThreadBlock } from '../layouts.js';
 import { POLL_MS } from '../poller.js';
 import type { Poller } from '../poller.js';
@@ -42,7 +43,7 @@ export interface SpinPolicy {
   mayIdleSpin(): boolean;
   /** Goes on where spinning ends, for LOOP-2; and for LOOP-3. */
   readonly poller?: Poller | undefined;
-  /** In a cluster: it does so until there is work. */
+  /** In a cluster: it does so until there is work, but for BULK-1. */
   readonly pollsForWork?: boolean;
 }
 
@@ -53,6 +54,7 @@ export class WorkerLoop {
   private readonly sleeper: Sleeper;
   private readonly spin: SpinPolicy;
   private readonly woken: WokenWorker;
+  private readonly bulk: BulkTraffic;
   private running = true;
   /** Messages since libuv had its turn. */
   private sinceYield = 0;
@@ -64,6 +66,7 @@ export class WorkerLoop {
     this.sleeper = new Sleeper(thread);
     this.spin = spin;
     this.woken = new WokenWorker(thread);
+    this.bulk = new BulkTraffic(thread);
   }
 
   /** Runs until `stop`. */
@@ -170,13 +173,14 @@ export class WorkerLoop {
     // It may have been too soon before, and who sleeps unasked is woken only in a millisecond.
     stealing.ask(nowMs);
     clock.leave();
-    const { poller, pollsForWork = false } = this.spin;
+    const { poller } = this.spin;
+    const pollsForWork = this.spin.pollsForWork === true && !this.bulk.isHeavy(nowMs);
     if (poller !== undefined && (pollsForWork || this.woken.exists)) {
       // Nothing of this thread runs while it polls, so its promises go on to their end first.
       const isLibuvDue = clock.leftMs <= POLL_MS;
       if (isLibuvDue) this.yielded();
       await (isLibuvDue ? this.immediate() : tick());
-      const hasWork = !this.scheduler.idle || this.pollsToWork(poller);
+      const hasWork = !this.scheduler.idle || this.pollsToWork(poller, pollsForWork);
       this.woken.forget();
       if (hasWork) {
         clock.look();
@@ -184,16 +188,17 @@ export class WorkerLoop {
       }
     }
     await this.rest();
+    if (pollsForWork) poller?.found();
     this.spinMs = clock.look() - nowMs < SOON_MS ? SPIN_MS.long : SPIN_MS.short;
     this.yielded();
   }
 
   /** Like spinning, but for longer, and other threads may have the CPU meanwhile. */
-  private pollsToWork(poller: Poller): boolean {
-    const { sleeper, woken, spin, thread: { waits } } = this;
+  private pollsToWork(poller: Poller, pollsForWork: boolean): boolean {
+    const { sleeper, woken, thread: { waits } } = this;
     sleeper.trim();
     while (!sleeper.hasWork && !waits.isCalled) {
-      if (spin.pollsForWork !== true && woken.isUpFor(SPIN_MS.long)) return poller.giveUp();
+      if (!pollsForWork && woken.isUpFor(SPIN_MS.long)) return poller.giveUp();
       if (!poller.wait()) return false;
     }
     poller.found();

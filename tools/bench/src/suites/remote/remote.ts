@@ -119,7 +119,7 @@ const CASES: readonly RemoteCase[] = [
 ];
 
 /** A case that no peer has. */
-function ownCase(name: string, work: string, unit: string, amounts: Amounts): BenchCase {
+function ownCase(name: string, work: string, metric: Metric, amounts: Amounts): BenchCase {
   return {
     suite: 'remote',
     name,
@@ -128,7 +128,7 @@ function ownCase(name: string, work: string, unit: string, amounts: Amounts): Be
     plan(size) {
       const intended = amounts[size];
       const start = onNode('ganglion', CHILD, name, intended, size === 'small' ? 0 : WARM_UP_MS);
-      const contestants = [{ subject: 'ganglion', metrics: [throughput(unit)], start }];
+      const contestants = [{ subject: 'ganglion', metrics: [metric], start }];
       return { intended, work, contestants };
     },
   };
@@ -138,8 +138,9 @@ export const remote: Suite = {
   name: 'remote',
   cases: [
     ...CASES.map(remoteCase),
-    ownCase('scatter', 'asks', 'asks/s', { full: 20_000, small: 2_000 }),
-    ownCase('keys', 'messages', 'msg/s', { full: 200_000, small: 2_000 }),
+    ownCase('scatter', 'asks', throughput('asks/s'), { full: 20_000, small: 2_000 }),
+    ownCase('keys', 'messages', throughput('msg/s'), { full: 200_000, small: 2_000 }),
+    ownCase('burst', 'round trips', ROUND_TRIP, { full: 500, small: 50 }),
   ],
   notSupported: {},
 };

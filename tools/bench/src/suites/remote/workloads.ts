@@ -1,7 +1,9 @@
 /** What the nodes do in each case. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActorSystem } from '@ganglion/actors';
 import type { NodeOptions } from '@ganglion/app';
 import type { Judgement } from '../../child/serve-samples.js';
+import { startStopwatch } from '../../child/stopwatch.js';
 import { sumOfSamples } from './blocks.js';
 import { Carrier, Depot } from './bulk-actors.js';
 import { Counter, Producer, totalOf } from './count-actors.js';
@@ -23,10 +25,21 @@ const FARTHER = 'farther';
 const ON_FAR = { node: FAR };
 /** Actors of `scatter`, on the other nodes in turn. */
 const COUNTERS = 1_000;
+/** What goes before a sample of `burst`, and is not timed. */
+const TRICKLE = { asks: 60, apartMs: 5 };
 
 function judged({ count, sum }: Arrived, expected: number): Judgement {
   if (sum !== expected) return { refused: `the sum is ${sum}, must be ${expected}` };
   return { completed: count, check: `sum ${sum}` };
+}
+
+function startPlayers(near: ActorSystem): (pings: number) => Promise<Judgement> {
+  const partner = near.spawn(Pong, {}, ON_FAR);
+  const ping = near.spawn(Ping);
+  return async (pings) => {
+    const completed = await ping.ask.play({ pings, partner }, SAMPLE);
+    return { completed, check: `count ${completed}` };
+  };
 }
 
 /** By the name that the process is given. */
@@ -71,11 +84,22 @@ export const workloads: Readonly<Record<string, Workload>> = {
     others: [FAR],
     system: { workers: 1 },
     start: (near, pings) => {
-      const partner = near.spawn(Pong, {}, ON_FAR);
-      const ping = near.spawn(Ping);
+      const play = startPlayers(near);
+      return () => play(pings);
+    },
+  },
+  burst: {
+    others: [FAR],
+    system: { workers: 1 },
+    start: (near, pings) => {
+      const play = startPlayers(near);
       return async () => {
-        const completed = await ping.ask.play({ pings, partner }, SAMPLE);
-        return { completed, check: `count ${completed}` };
+        for (let asks = 0; asks < TRICKLE.asks; asks++) {
+          await play(1);
+          await sleep(TRICKLE.apartMs);
+        }
+        const stopwatch = startStopwatch();
+        return { ...(await play(pings)), ...stopwatch() };
       };
     },
   },

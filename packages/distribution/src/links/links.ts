@@ -3,9 +3,9 @@
  *
  * Each node sends to another over a connection that it makes itself, so two nodes that write to
  * each other have two, and need not agree on one. What a callback of the event loop and the promise
- * reactions after it send to one node travels together; a frame of 16 KiB or more travels alone and
- * is not copied. Nor is an attachment: it leaves from where it is, and arrives where the receiver
- * wants it.
+ * reactions after it send to one node travels together, up to a `flush`; a frame of 16 KiB or more
+ * travels alone and is not copied. Nor is an attachment: it leaves from where it is, and arrives
+ * where the receiver wants it.
  *
  * A session is between two starts of two nodes. It outlives its connections: the receiver says
  * which frames it has, and the sender goes on after them. When the receiver has started again the

@@ -120,11 +120,20 @@ test('BULK-1: in a cluster it sleeps at once after large payloads', async () => 
   expect(await awakeUs({})).toSatisfy(about(20 + 700));
 });
 
-test('POLLER-3: in a cluster the poller hears of the end of a sleep', async () => {
-  const { awakeUs, poller } = await start({ pollsForWork: true });
+test('BULK-1: a worker that it woke is then waited for as outside a cluster', async () => {
+  const { awakeUs, wake, other, arrive } = await start({ pollsForWork: true });
+  new BulkTraffic(other).add(2 ** 20);
+  expect(await awakeUs({ 1: wake(other), 300: arrive })).toSatisfy(about(300 + 50));
+});
+
+test.each([
+  { pollsForWork: true, times: 1 },
+  { pollsForWork: false, times: 0 },
+])('POLLER-3: only in a cluster the poller hears of the end of a sleep: %o', async (row) => {
+  const { awakeUs, poller } = await start({ pollsForWork: row.pollsForWork });
   const found = vi.spyOn(poller, 'found');
   await awakeUs({});
-  expect(found).toHaveBeenCalledOnce();
+  expect(found).toHaveBeenCalledTimes(row.times);
 });
 
 test('LOOP-3: a spin offers the CPU, but not in its first 5 µs', async () => {

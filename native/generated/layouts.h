@@ -81,14 +81,16 @@ static_assert(offsetof(ActorBlock, heap) == 128);
 struct ActorRelations {
   std::int32_t ends;
   std::int32_t news;
+  std::int32_t unread;
   std::int32_t garbage;
   std::uint32_t kept;
 };
-static_assert(sizeof(ActorRelations) == 16);
+static_assert(sizeof(ActorRelations) == 20);
 static_assert(offsetof(ActorRelations, ends) == 0);
 static_assert(offsetof(ActorRelations, news) == 4);
-static_assert(offsetof(ActorRelations, garbage) == 8);
-static_assert(offsetof(ActorRelations, kept) == 12);
+static_assert(offsetof(ActorRelations, unread) == 8);
+static_assert(offsetof(ActorRelations, garbage) == 12);
+static_assert(offsetof(ActorRelations, kept) == 16);
 
 struct BehaviourEntry {
   std::int32_t published;

@@ -356,11 +356,13 @@ export const Relation = struct(96, {
 });
 
 /** Heads of an actor's relations, by its index. */
-export const ActorRelations = struct(16, {
+export const ActorRelations = struct(20, {
   /** Ends of relations; STACK_CLOSED while the block is free after an actor. */
   ends: 'i32',
   /** Ends for which there are news. */
   news: 'i32',
+  /** Those that the owner has taken and kept for another time, the oldest first. */
+  unread: 'i32',
   /** Ends in the list that are of no use any more, about. */
   garbage: 'i32',
   /** Ends that the last sweep kept; above them the thread of RELATION-INDEX-2. */

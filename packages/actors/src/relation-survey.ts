@@ -20,7 +20,7 @@ import { listedBit, makerOf, queuerOf, receiverOf, threadOf, withMaker } from '.
 import type { RelationTelling } from './relation-telling.js';
 import type { IdWords } from './spawn.js';
 
-const { ends, news } = ActorRelations.word;
+const { ends, news, unread } = ActorRelations.word;
 
 /** Nodes that are in no list, with the tickets of their records. */
 interface Missing {
@@ -87,8 +87,8 @@ export function restoreRelations(telling: RelationTelling, index: number, id: Id
 }
 
 function missing(records: RelationRecords, indices: ReadonlySet<number>): Missing {
-  const listed = nodesOf(records.lists, records, indices, ends);
-  const queued = nodesOf(records.news, records, indices, news);
+  const listed = nodesOf(records.lists, records, indices, [ends]);
+  const queued = nodesOf(records.news, records, indices, [unread, news]);
   const lostEnds = new Map<number, number>();
   const lostNews = new Map<number, number>();
   for (let node = 2; node < 2 * (records.count + 1); node++) {
@@ -107,10 +107,10 @@ function nodesOf(
   stacks: RelationRecords['lists'],
   records: RelationRecords,
   indices: ReadonlySet<number>,
-  list: number,
+  lists: readonly number[],
 ): ReadonlySet<number> {
   const nodes = new Set<number>();
-  for (const index of indices) {
+  for (const index of indices) for (const list of lists) {
     let node = Atomics.load(records.words, records.head(index) + list);
     for (; node > 0 && !nodes.has(node); node = stacks.next(node)) nodes.add(node);
   }

@@ -14,7 +14,7 @@ import {
 } from './relation-state.js';
 import type { IdWords } from './spawn.js';
 
-const { news, garbage } = ActorRelations.word;
+const { news, unread, garbage } = ActorRelations.word;
 const { kept } = ActorRelations.plain;
 
 /** One thread's end. */
@@ -78,18 +78,23 @@ export class RelationTelling {
     this.notices.leave();
   }
 
-  /** Empties the news of an actor that has ended; those of its successor come again. */
+  /** Owner only: empties the news of an actor that has ended; its successor's come again. */
   dropNews(head: number, ended: IdWords): void {
-    if (this.words[head + news] === 0) return;
+    if ((this.words[head + unread] | this.words[head + news]) === 0) return;
     this.notices.enter(indexOfId(ended.low));
+    this.dropFrom(this.records.news.take(head + unread), head, ended);
     this.drop(head, ended);
     this.notices.leave();
   }
 
-  /** `dropNews`, within what SENDING-1 covers. */
+  /** `dropNews` of those that were not taken, within what SENDING-1 covers. Any thread. */
   private drop(head: number, ended: IdWords): void {
+    this.dropFrom(this.records.news.takeInOrder(head + news), head, ended);
+  }
+
+  private dropFrom(first: number, head: number, ended: IdWords): void {
     const { records } = this;
-    for (let node = records.news.takeInOrder(head + news); node !== 0;) {
+    for (let node = first; node !== 0;) {
       const next = records.news.next(node);
       const id = records.actorOf(node);
       const isOver = records.isOf(node, ended) || (records.stateOf(node >> 1) & Flag.alive) === 0;

@@ -45,7 +45,7 @@ import {
 import { RelationTelling } from './relation-telling.js';
 import type { IdWords } from './spawn.js';
 
-const { ends, news, garbage } = ActorRelations.word;
+const { ends, news, unread, garbage } = ActorRelations.word;
 const { kept } = ActorRelations.plain;
 const { exits, event } = Relation.word;
 const { seen } = Relation.plain;
@@ -218,12 +218,18 @@ export class Relations {
 
   /** Owner only: true if there are news for an actor. */
   hasNews(index: number): boolean {
-    return this.#words[this.records.head(index) + news] !== 0;
+    const head = this.records.head(index);
+    return (this.#words[head + unread] | this.#words[head + news]) !== 0;
   }
 
-  /** Owner only: takes all news, in order; follow with `nextNews`, before each is read. */
+  /**
+   * Owner only: takes the news that were kept, or else all; in order. Follow with `nextNews`,
+   * before each is read.
+   */
   takeNews(index: number): number {
-    return this.records.news.takeInOrder(this.records.head(index) + news);
+    const head = this.records.head(index);
+    if (this.#words[head + unread] !== 0) return this.records.news.take(head + unread);
+    return this.records.news.takeInOrder(head + news);
   }
 
   /** Owner only: signals an actor if there are news for it. */
@@ -244,9 +250,14 @@ export class Relations {
     return (this.records.stateOf(node >> 1) & Flag.alive) === 0;
   }
 
-  /** Owner only: puts news back for another time, in their order. */
-  keepNews(index: number, node: number): void {
-    this.records.news.push(this.records.head(index) + news, node);
+  /**
+   * Owner only: keeps news that were taken for another time, in their order.
+   * @param rest the first of those that follow `passed` and are still linked; 0 for none
+   */
+  keepNews(index: number, passed: readonly number[], rest: number): void {
+    const list = this.records.head(index) + unread;
+    this.#words[list] = rest;
+    for (const node of passed.toReversed()) this.records.news.push(list, node);
   }
 
   /** Owner only: the news of an end that was taken; undefined if they are of no use any more. */

@@ -38,7 +38,7 @@ export interface ActorSections {
 }
 
 const { word } = ActorBlock;
-const { ends, news } = ActorRelations.word;
+const { ends, news, unread } = ActorRelations.word;
 const GENERATION = `((high & ${2 ** NODE_SHIFT - 1}) << ${GENERATION_LOW_BITS} |
   (low >> ${INDEX_BITS}) & ${2 ** GENERATION_LOW_BITS - 1})`;
 const UNSET = [
@@ -111,7 +111,7 @@ function retireOf({ nameHints }: ActorSections): string {
     atomics.store(block + ${word.idLow}, index | next << ${INDEX_BITS});
     ${actor.signals} = next << ${SIGNAL_BITS};
     if (words[index + ${nameHints}] === 0 &&
-      ${closes(`head + ${ends}`)} && words[head + ${news}] === 0 &&
+      ${closes(`head + ${ends}`)} && (words[head + ${news}] | words[head + ${unread}]) === 0 &&
       ${closes(`block + ${word.remoteStack}`)} && ${actor.localDebt} >= 0 &&
       ${actor.mailboxHead} === 0 &&
       (${actor.argsBlock} | ${actor.exitDetail} | ${actor.heapBlock}) === 0) {

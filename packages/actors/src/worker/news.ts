@@ -8,7 +8,7 @@
  * NEWS-2: a handler is a turn of its actor. What it throws is the actor's exit, and it is
  *   synchronous: a promise is an error.
  * NEWS-3 (ACTORS-S3): news cost a reduction each. The rest of many waits for the next pass, and
- *   messages may come between.
+ *   messages may come between. It is kept as it is: a pass costs no more for many than for few.
  * NEWS-4: news that must wait are no reason to walk those that wait already. Their signal says of
  *   what kind they are; what a death leaves in doubt, and a sweep, are signalled as `related`.
  */
@@ -98,25 +98,24 @@ export class NewsTurns {
   #runAll(index: number, block: number, id: IdWords, program: Program): boolean {
     const { relations } = this.#thread;
     let left = this.#home.reductions;
-    const kept: number[] = [];
+    const passed: number[] = [];
     let outcome = GOES_ON;
-    for (let node = relations.takeNews(index); node !== 0;) {
+    let node = relations.takeNews(index);
+    while (node !== 0 && left > 0 && outcome.kind === 'goesOn') {
       const next = relations.nextNews(node);
-      const isDue = outcome.kind === 'goesOn' && this.#mayHandle(node, block, program);
-      if (isDue) left -= 1;
-      const isTaken = isDue && left >= 0;
+      const isTaken = this.#mayHandle(node, block, program);
       if (isTaken) outcome = this.#handle(node, id, index, program);
-      if (isTaken && this.#isFoundByWatchdog()) left = 0;
-      if (!isTaken || outcome.kind === 'waits') kept.push(node);
-      node = next === 0 && isTaken ? relations.takeNews(index) : next;
+      if (isTaken) left = this.#isFoundByWatchdog() ? 0 : left - 1;
+      if (!isTaken || outcome.kind === 'waits') passed.push(node);
+      node = next === 0 ? relations.takeNews(index) : next;
     }
-    for (const node of kept) relations.keepNews(index, node);
+    relations.keepNews(index, passed, node);
     if (outcome.kind === 'ends') {
       this.#end(index, outcome.reason, outcome.error);
       return false;
     }
     if (outcome.kind === 'waits') this.#whenImported(index, id, outcome.behaviours);
-    else if (left < 0) this.#thread.mail.notices.signal(id.low, id.high, Signal.related);
+    else if (node !== 0) this.#thread.mail.notices.signal(id.low, id.high, Signal.related);
     return true;
   }
 

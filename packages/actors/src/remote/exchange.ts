@@ -30,6 +30,7 @@ import { HandOns } from './hand-ons.js';
 import { IncomingMail } from './incoming.js';
 import { Letters } from './letters.js';
 import { Looks } from './looks.js';
+import { Losses, lossOf } from './losses.js';
 import { OutgoingMail } from './outgoing.js';
 import type { Peer, StandIn } from './peer.js';
 import type { Parcel } from './pack.js';
@@ -78,6 +79,7 @@ export class Exchange {
   readonly #destinations: Destinations;
   readonly #ready: ReadyBlocks;
   readonly #looks: Looks;
+  readonly #losses: Losses;
   readonly #stalls: Stalls;
   readonly #waitingAsks: WaitingAsks;
   readonly #departure: Departure;
@@ -111,6 +113,7 @@ export class Exchange {
       found: (standIn: StandIn, actor: IdWords) => this.#found(standIn, actor),
       end: (standIn: StandIn, exit: ToldExit) => this.#end(standIn, exit),
     };
+    this.#losses = new Losses(standIns, lives.end);
     const strangers = (this.#strangers = new Strangers({ thread, peers, standIns, ...lives }));
     const handOns = (this.#handOns = new HandOns({ border, peers, standIns, strangers, ...lives }));
     const requests = (this.#requests = new Requests({
@@ -170,7 +173,8 @@ export class Exchange {
       unbind: (standIn, exit) => {
         this.#bonds.leave(standIn);
         this.#outgoing.held.delete(standIn);
-        this.#standIns.unbind(standIn, exit);
+        const { peer } = standIn;
+        this.#standIns.unbind(standIn, peer.state === 'gone' ? lossOf(peer) : exit); // LOSS-2
         this.#waitingAsks.watch(standIn);
       },
       end: (standIn, exit) => {
@@ -185,19 +189,20 @@ export class Exchange {
     const { mail } = this.#thread;
     for (const peer of this.#peers.all) peer.flush();
     for (const parcel of this.#peers.takeLooped()) this.#receive(this.#peers.self.id, parcel);
-    const answers = mail.takeInbox();
-    if (answers !== 0) this.#ready.tellLinks();
-    for (let slot = answers; slot !== 0;) {
-      const next = mail.nextSlot(slot);
-      this.#incoming.answer(slot);
-      slot = next;
-    }
+    this.#losses.step();
+    if (this.#ready.thinOutLinks()) this.#answer();
     this.#stalls.retry(this.#incoming);
     const shipping = { ship: () => this.#ship(), hasMail: () => mail.notices.hasReady };
     shipCorked(shipping, this.#parts.poller);
     this.#peers.flush();
     this.#parts.seat.flush?.();
     this.#looks.done(this.#waits());
+  }
+
+  #answer(): void {
+    const answers = this.#thread.mail.takeInbox();
+    if (answers !== 0) this.#ready.tellLinks();
+    this.#incoming.answerAll(answers);
   }
 
   #ship(): boolean {
@@ -215,7 +220,7 @@ export class Exchange {
   get isBusy(): boolean {
     const { isLooped } = this.#peers;
     if (isLooped || this.#looks.isDue || this.#thread.mail.runQueue.size > 0) return true;
-    if (this.#ready.waits) return true;
+    if (this.#ready.waits || this.#losses.waits) return true;
     return (this.#incoming.waits && this.#stalls.isShort) || this.#outgoing.held.isDue;
   }
 
@@ -227,12 +232,14 @@ export class Exchange {
 
   /** A worker died while it answered an ask of another node (DOUBT-3). */
   settleInDoubt(reply: ReplyInDoubt): void {
+    this.#answer();
     this.step();
     if (isUnsent(this.#thread, reply)) this.#incoming.answer(reply.slot);
   }
 
   /** A worker died while it sent to a stand-in (WORKERS-2). False if the doubt stays. */
   lookAfter(doubt: Doubt): boolean {
+    this.#answer();
     this.step();
     // An ask that was sent on is in its mailbox no more, and not lost.
     const isSent = this.#outgoing.asks.has(doubt.slot);
@@ -286,8 +293,7 @@ export class Exchange {
     this.#watches.forget(peer);
     this.#requests.forgetNode(peer);
     this.#tethers.forget(peer);
-    const exit = missing('nodeLost', `node ${peer.id} is gone`);
-    for (const standIn of this.#standIns.ofPeer(peer)) this.#end(standIn, exit);
+    this.#losses.add(peer);
   }
 
   /** Handles signals and mail of a block that became ready. */

@@ -92,7 +92,7 @@ export class HandOns {
   #resolve(standIn: StandIn, fields: Partial<Frame>): void {
     const own = this.#parts.border.idHere(standIn);
     for (const peer of this.#given.get(standIn) ?? [])
-      if (peer.state !== 'gone') peer.send(FrameKind.resolved, { ...own, ...fields });
+      peer.send(FrameKind.resolved, { ...own, ...fields });
     this.#given.delete(standIn);
   }
 }

@@ -38,8 +38,9 @@ export class HeldMail {
 
   /** False if its mail may go now. */
   hold(standIn: StandIn): boolean {
-    if (standIn.isPaused || standIn.isMoving) this.#closed.add(standIn);
-    else if (standIn.peer.hasRoom) return false;
+    const { isPaused, isMoving, peer } = standIn;
+    if (isPaused || isMoving || peer.state === 'gone') this.#closed.add(standIn);
+    else if (peer.hasRoom) return false;
     else this.#lineUp(standIn);
     return true;
   }

@@ -211,6 +211,15 @@ export class IncomingMail {
     thread.mail.release(slot);
   }
 
+  /** The same for all that were taken from the inbox. */
+  answerAll(first: number): void {
+    for (let slot = first; slot !== 0;) {
+      const next = this.#thread.mail.nextSlot(slot);
+      this.answer(slot);
+      slot = next;
+    }
+  }
+
   /** A node is gone (INCOMING-4). */
   forget(peer: Peer): void {
     for (const queue of this.#queues.values()) if (queue.peer === peer) queue.pauses = 0;
@@ -347,8 +356,7 @@ export class IncomingMail {
   /** Nobody hears of the end of this actor: its senders would go on, and the stop wait for them. */
   #turnAway(peer: Peer, own: IdWords, frame: Frame): true {
     const key = queueKey(peer, own);
-    if (!this.#turnedAway.has(key) && peer.state !== 'gone')
-      peer.send(FrameKind.pause, this.#border.idHere(own));
+    if (!this.#turnedAway.has(key)) peer.send(FrameKind.pause, this.#border.idHere(own));
     this.#turnedAway.add(key);
     return this.#refuse(peer, frame, 'ACTORS_EXITED', 'has ended');
   }

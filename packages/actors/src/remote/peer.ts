@@ -118,6 +118,7 @@ export class Peer implements PackTarget {
 
   /** Sends a frame, with others, when there is room. An attachment is its payload. */
   send(kind: number, fields: Partial<Frame>, attachment?: Uint8Array): void {
+    if (this.state === 'gone') return; // LOSS-1; no mail comes this far, and so no attachment
     this.#pack.add(this, kind, fields, attachment);
     if (kind !== FrameKind.letter && kind !== FrameKind.bounce) return;
     // A pack that is open has the frame, and arrives whole or not at all.

@@ -8,6 +8,9 @@
  *   that it refers to, and a chain of such would be adopted by recursion.
  * READY-3: what an actor has done to its links is told before its answer and its end. An end that
  *   came before an unlink would take the other actor with it.
+ * READY-4 (ACTORS-T1): answers and ends wait while more than LINKS_MAX stand-ins have links to
+ *   tell, which are told a part at a time. That lasts for twice as many looks as there were such
+ *   stand-ins at most: workers may never stop.
  */
 import { ActorBlock } from '../layouts.js';
 import { RELATED, Signal } from '../phases.js';
@@ -17,6 +20,8 @@ import type { StandIns } from './stand-ins.js';
 const { owner, signals } = ActorBlock.word;
 /** Some milliseconds, if each is a request. */
 export const LOOKS_MAX = 256;
+/** Some milliseconds too. */
+export const LINKS_MAX = 1_024;
 
 /** See the file's header. */
 export class ReadyBlocks {
@@ -26,6 +31,9 @@ export class ReadyBlocks {
   readonly #waiting = new Set<number>();
   /** Those of them that are stand-ins whose relations have changed. */
   readonly #related = new Set<number>();
+  /** Since those are more than LINKS_MAX: how many they were at most, and the looks at them. */
+  #relatedMost = 0;
+  #relatedLooks = 0;
 
   constructor(thread: ActorThread, standIns: StandIns, look: (index: number) => void) {
     this.#thread = thread;
@@ -41,12 +49,7 @@ export class ReadyBlocks {
   /** See READY-1. */
   step(): void {
     this.#take();
-    // A look may take more: those are the next step's (WATCH-3).
-    let left = Math.min(LOOKS_MAX, this.#waiting.size);
-    for (const index of this.#waiting) {
-      this.#lookAt(index);
-      if (--left === 0) return;
-    }
+    this.#lookAtFirst(LOOKS_MAX, this.#waiting);
   }
 
   /** Looks at all that wait now, however many: once for a worker's death. */
@@ -60,6 +63,23 @@ export class ReadyBlocks {
   tellLinks(): void {
     this.#take();
     for (const index of this.#related) this.#lookAt(index);
+  }
+
+  /** See READY-4. True if an answer or an end may be told now; else it has told some links. */
+  thinOutLinks(): boolean {
+    this.#take();
+    const { size } = this.#related;
+    if (size <= LINKS_MAX) this.#relatedMost = this.#relatedLooks = 0;
+    else this.#relatedMost = Math.max(this.#relatedMost, size);
+    if (this.#relatedLooks >= 2 * this.#relatedMost) return true;
+    this.#relatedLooks += LINKS_MAX;
+    this.#lookAtFirst(LINKS_MAX, this.#related);
+    return false;
+  }
+
+  /** A block is to be looked at once more, after all that wait. */
+  postpone(index: number): void {
+    this.#waiting.add(index);
   }
 
   /** True for a stand-in that a thread has made, until it is looked at. */
@@ -102,6 +122,15 @@ export class ReadyBlocks {
   #remove(index: number): void {
     this.#waiting.delete(index);
     this.#related.delete(index);
+  }
+
+  #lookAtFirst(count: number, indices: ReadonlySet<number>): void {
+    // A look may take more: those are the next step's (WATCH-3).
+    let left = Math.min(count, indices.size);
+    for (const index of indices) {
+      this.#lookAt(index);
+      if (--left === 0) return;
+    }
   }
 
   #lookAt(index: number): void {

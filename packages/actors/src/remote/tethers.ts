@@ -104,8 +104,6 @@ export class Tethers {
   }
 
   #untie(standIn: StandIn, number: number): void {
-    const { peer } = standIn;
-    if (this.#tethered.delete(standIn) && peer.state !== 'gone')
-      peer.send(FrameKind.tether, { number });
+    if (this.#tethered.delete(standIn)) standIn.peer.send(FrameKind.tether, { number });
   }
 }

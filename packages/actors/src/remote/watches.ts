@@ -87,11 +87,13 @@ export class Watches {
     this.#wait({ peer, watched, exited: this.#lastExited(own) });
   }
 
-  /** True for a deputy, whose news were told. */
+  /** True for a deputy, whose news were told, or will be (READY-4). */
   look(index: number): boolean {
     const peer = this.#peers.get(index);
-    if (peer !== undefined) this.#tellNews(peer);
-    return peer !== undefined;
+    if (peer === undefined) return false;
+    if (this.#ready.thinOutLinks()) this.#tellNews(peer);
+    else this.#ready.postpone(index);
+    return true;
   }
 
   /** A supervisor starts the actor no more. */

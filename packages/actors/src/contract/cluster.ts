@@ -49,6 +49,11 @@ export interface SeatHandler {
   returned(
     to: string, frame: Uint8Array, cause: 'notDelivered' | 'unknown', attachment?: Uint8Array,
   ): void;
+  /**
+   * True while a node sends too much and cannot be told so. A seat that can should then leave its
+   * frames among that node's `bufferedBytes`, although they have arrived.
+   */
+  isFull?(from: string): boolean;
   /** Has the memory of attachments. */
   readonly attachments: SeatAttachments;
   /** A node is new, or its state is. */

@@ -12,6 +12,7 @@ import type { IncomingMail } from './incoming.js';
 import type { OutgoingMail } from './outgoing.js';
 import type { Peers } from './peers.js';
 import type { ReadyBlocks } from './ready-blocks.js';
+import type { Reception } from './reception.js';
 import type { StandIns } from './stand-ins.js';
 
 const ASK_THREAD = MessageSlot.plain.askThread - MessageSlot.offset.inline / 4;
@@ -24,6 +25,7 @@ export interface DepartureParts {
   readonly ready: ReadyBlocks;
   readonly outgoing: OutgoingMail;
   readonly incoming: IncomingMail;
+  readonly reception: Reception;
   readonly handOns: HandOns;
   readonly clusterActors: ClusterActors;
 }
@@ -65,8 +67,8 @@ export class Departure {
 
   /** True while some waits here that is to be sent or returned to another node. */
   #hasMail(): boolean {
-    const { ready, outgoing, incoming } = this.#parts;
-    return ready.waits || outgoing.hasMail || incoming.hasDead;
+    const { ready, outgoing, incoming, reception } = this.#parts;
+    return ready.waits || outgoing.hasMail || incoming.hasDead || reception.isBusy;
   }
 
   /** A stop waits for no actor, and other nodes may have sent through its stand-in (DRAIN-3). */

@@ -9,7 +9,9 @@ import { drainInbox, failedOutcome } from '../reply.js';
 import { SteppedControl } from '../testing/stepped-control.js';
 import { steppedSystem } from '../testing/stepped.js';
 import { ActorThread } from '../thread.js';
-import { FrameKind } from './frame.js';
+import { encodeFrame, FrameKind } from './frame.js';
+import { UNDONE_BYTES } from './reception.js';
+import { RemoteAsks } from './remote-asks.js';
 
 const [GET, NOTE] = [1, 2];
 const idOf = (actor: ActorRef) => ({ low: (actor as ActorRefObject).low, high: 1 << 16 });
@@ -166,6 +168,24 @@ test('DRAIN-3: mail behind a full link, where letters may be, holds up a stop', 
   await pass(20);
   const tells = link.sent.filter(({ kind }) => kind === FrameKind.tell);
   expect([closes, tells.length]).toEqual([[0], 2]);
+});
+
+test('RECEPTION-4: what a link gives back before or as it closes is all undone', async () => {
+  const { system, link, control, pass } = scene();
+  const frame = encodeFrame(FrameKind.tell, { ...far(7), payload: new Uint8Array(UNDONE_BYTES) });
+  const counted: number[] = [];
+  const count = (): void => void counted.push(countDeadLetters(system.memory).unknown);
+  const lastOfAll = vi.spyOn(RemoteAsks.prototype, 'close').mockImplementation(count);
+  const giveBack = (): void => {
+    count();
+    for (let n = 0; n < 20; n++) link.handler?.returned('far', frame, 'unknown');
+  };
+  link.close = async () => giveBack();
+  giveBack();
+  control.post({ kind: 'stop' });
+  await pass(100);
+  lastOfAll.mockRestore();
+  expect(counted).toEqual([0, 20, 40]);
 });
 
 test.for(['left', 'removed'])('DRAIN-3: who is out (%s) waits for nothing', async (how) => {

@@ -31,13 +31,13 @@ import { IncomingMail } from './incoming.js';
 import { Letters } from './letters.js';
 import { Looks } from './looks.js';
 import { Losses, lossOf } from './losses.js';
+import { NewStandIns } from './new-stand-ins.js';
 import { OutgoingMail } from './outgoing.js';
 import type { Peer, StandIn } from './peer.js';
 import type { Parcel } from './pack.js';
 import { Peers } from './peers.js';
 import { ReadyBlocks } from './ready-blocks.js';
 import { Reception } from './reception.js';
-import type { ActorRequest } from './request.js';
 import { Requests } from './requests.js';
 import { keyOf } from './shard-routes.js';
 import { Shapes } from './shapes.js';
@@ -50,7 +50,7 @@ import type { ToldExit } from './told-exit.js';
 import { WaitingAsks } from './waiting-asks.js';
 import { Watches } from './watches.js';
 
-const { word, plain } = ActorBlock;
+const { plain } = ActorBlock;
 const NOBODY: IdWords = Object.freeze({ low: 0, high: 0 });
 
 /** A system's place in a cluster. One that has none does not import `Exchange` (decision 0046). */
@@ -64,7 +64,7 @@ export class Exchange {
   readonly #thread: ActorThread;
   readonly #peers: Peers;
   readonly #standIns: StandIns;
-  readonly #shapes: Shapes;
+  readonly #newStandIns: NewStandIns;
   readonly clusterActors: ClusterActors;
   readonly #border: Border;
   readonly #outgoing: OutgoingMail;
@@ -96,7 +96,7 @@ export class Exchange {
     const ready = (this.#ready = new ReadyBlocks(thread, standIns, look));
     const border = (this.#border = this.#makeBorder());
     this.#waitingAsks = new WaitingAsks(thread, standIns, border);
-    const shapes = (this.#shapes = new Shapes(thread.directory));
+    const shapes = new Shapes(thread.directory);
     const attachments = new Attachments(thread);
     const cargo = new Cargo(thread, border, attachments);
     const mail = { thread, border, shapes, attachments, cargo };
@@ -120,18 +120,22 @@ export class Exchange {
       ...parts, border, shapes, tethers, watches,
       open: (text, behaviour) => this.clusterActors.shards.open(...keyOf(text), behaviour),
     }));
-    this.#destinations = new Destinations({
+    const destinations = (this.#destinations = new Destinations({
       thread, seat, peers,
-      found: (standIn, request) => this.#request(standIn, request),
+      found: (standIn, request) => this.#newStandIns.request(standIn, request),
       look: () => this.#looks.request(),
       missed: (standIn, text) => this.#end(standIn, missing('noActor', text)),
-    });
+    }));
     const clusterActors = (this.clusterActors = this.#makeClusterActors());
-    this.#departure = new Departure(
-      { thread, seat, peers, standIns, ready, outgoing, incoming, handOns, clusterActors });
-    this.#reception = new Reception({
+    this.#newStandIns = new NewStandIns({
+      thread, self: peers.self, standIns, shapes, requests, destinations, clusterActors, ...lives,
+    });
+    const reception = (this.#reception = new Reception({
       ...parts, ...lives, peers, border, standIns, attachments, letters, outgoing, incoming,
       watches, bonds, tethers, handOns, requests, clusterActors,
+    }));
+    this.#departure = new Departure({
+      thread, seat, peers, standIns, ready, outgoing, incoming, reception, handOns, clusterActors,
     });
     for (const neighbour of seat.neighbours()) this.#changed(neighbour);
     seat.take({
@@ -143,6 +147,7 @@ export class Exchange {
       receive: (from, frames, attachment) => this.#receive(from, { frames, attachment }),
       returned: (to, frames, cause, attachment) =>
         this.#returned(to, { frames, attachment }, cause),
+      isFull: (from) => incoming.isFlooded(peers.get(from)),
       attachments,
     });
   }
@@ -190,6 +195,7 @@ export class Exchange {
     for (const peer of this.#peers.all) peer.flush();
     for (const parcel of this.#peers.takeLooped()) this.#receive(this.#peers.self.id, parcel);
     this.#losses.step();
+    this.#reception.step();
     if (this.#ready.thinOutLinks()) this.#answer();
     this.#stalls.retry(this.#incoming);
     const shipping = { ship: () => this.#ship(), hasMail: () => mail.notices.hasReady };
@@ -212,7 +218,7 @@ export class Exchange {
 
   /** True while something waits for room. */
   #waits(): boolean {
-    const waits = this.#incoming.waits || !this.#outgoing.held.isEmpty;
+    const waits = this.#incoming.waits || this.#reception.waits || !this.#outgoing.held.isEmpty;
     return waits || this.#peers.all.some((peer) => peer.waits);
   }
 
@@ -220,7 +226,7 @@ export class Exchange {
   get isBusy(): boolean {
     const { isLooped } = this.#peers;
     if (isLooped || this.#looks.isDue || this.#thread.mail.runQueue.size > 0) return true;
-    if (this.#ready.waits || this.#losses.waits) return true;
+    if (this.#ready.waits || this.#losses.waits || this.#reception.isBusy) return true;
     return (this.#incoming.waits && this.#stalls.isShort) || this.#outgoing.held.isDue;
   }
 
@@ -269,6 +275,7 @@ export class Exchange {
     await this.#departure.stop();
     this.#looks.close();
     await this.#parts.seat.close();
+    while (this.#reception.isBusy) this.#reception.step();
     this.#outgoing.asks.close();
     this.#waitingAsks.close();
   }
@@ -303,7 +310,8 @@ export class Exchange {
     const bits = mail.notices.takeSignals(block);
     mail.notices.handledSignals();
     if (this.#watches.look(index)) return;
-    const standIn = this.#standIns.at(index) ?? this.#begin(index, bits);
+    const standIn = this.#standIns.at(index) ??
+      ((bits & Signal.start) === 0 ? undefined : this.#newStandIns.begin(block));
     if (standIn === undefined) return;
     if ((bits & Signal.end) !== 0 && this.clusterActors.routes.givenBack(standIn)) return;
     if ((bits & RELATED) !== 0) {
@@ -320,35 +328,6 @@ export class Exchange {
     if (standIn.actor !== undefined) return;
     this.clusterActors.look(standIn);
     this.#waitingAsks.watch(standIn);
-  }
-
-  /** A thread has made a stand-in for an actor that is to be started or found elsewhere. */
-  #begin(index: number, bits: number): StandIn | undefined {
-    if ((bits & Signal.start) === 0) return undefined;
-    const { words } = this.#thread;
-    const block = this.#thread.blockOf(index);
-    const id = { low: words[block + word.idLow], high: words[block + word.idHigh] };
-    const request = this.#requests.read(block);
-    if (request.node === '') return this.#wantOfCluster(id, request);
-    const peer = this.#destinations.find(request);
-    const standIn = this.#standIns.adopt(peer ?? this.#peers.self, id);
-    if (peer !== undefined) return this.#request(standIn, request);
-    this.#destinations.wait(standIn, request);
-    return standIn;
-  }
-
-  #wantOfCluster(id: IdWords, request: ActorRequest): StandIn {
-    const standIn = this.#standIns.adopt(this.#peers.self, id);
-    const state = this.#shapes.of(standIn.behaviour)?.state;
-    this.clusterActors.want(standIn, request, state?.bytes ?? 0);
-    return standIn;
-  }
-
-  #request(standIn: StandIn, request: ActorRequest): StandIn | undefined {
-    const refusal = this.#requests.send(standIn, request);
-    if (refusal === undefined) return standIn;
-    this.#end(standIn, missing('startFailed', refusal));
-    return undefined;
   }
 
   #standInFor(actor: IdWords, behaviour: number, of?: Peer): IdWords {

@@ -202,6 +202,13 @@ export function encodeFrame(kind: number, given: Partial<Frame>): Uint8Array {
   return bytes;
 }
 
+/** The frame in such bytes, which it shares. */
+export function readFrame(bytes: Uint8Array): Frame {
+  const frame = new FrameReader(bytes);
+  frame.next();
+  return frame;
+}
+
 /** Messages for one actor that follow each other. */
 export interface FrameRun {
   readonly reader: FrameReader;

@@ -12,6 +12,8 @@
  *   its next start would take an answer for that to an ask of its own.
  * INCOMING-5: slots and heap come free as mail is handled; blocks may take that very mail. So a
  *   message whose references find none is refused, and a sender that finds none is not named.
+ * INCOMING-6: a pause takes another connection than the mail, and may not get through. A node that
+ *   has sent FLOOD_BYTES for one actor meanwhile is not told that its frames have arrived.
  */
 import { idKey } from '../actor-id.js';
 import { deadlineAt } from '../asking.js';
@@ -45,6 +47,8 @@ const MESSAGE_MASK = 0xffff;
 const PAUSE = Object.freeze({ runs: 1_024, frames: 16_384, bytes: 2 ** 22 });
 /** So many small messages keep an actor busy until the node has heard of it. */
 const RESUME = Object.freeze({ runs: 256, frames: 8_192, bytes: 2 ** 20 });
+/** More than a pause that arrives lets through. */
+export const FLOOD_BYTES: number = 2 ** 25;
 const NOBODY: IdWords = Object.freeze({ low: 0, high: 0 });
 
 /** Messages that wait for room at one actor, all of one node. */
@@ -114,6 +118,12 @@ export class IncomingMail {
   /** True while some of them are for such an actor. */
   waitsFor(suits: (own: IdWords) => boolean): boolean {
     return [...this.#queues.values()].some(({ own }) => suits(own));
+  }
+
+  /** See INCOMING-6. */
+  isFlooded(peer: Peer | undefined): boolean {
+    if (!this.waits || peer?.isOwedPause !== true) return false;
+    return [...this.#queues.values()].some((one) => one.peer === peer && one.bytes > FLOOD_BYTES);
   }
 
   /** From now on all mail goes back, and its nodes are told to keep the rest. */

@@ -45,8 +45,9 @@ test('LETTER-3: with a full heap a letter comes without its payload', async () =
 
 test('LETTER-3, RECEPTION-2: one without a slot is counted, and closes no connection', async () => {
   const { link, system } = await afterWriting();
+  while (system.main.mail.slots.take() !== 0);
   for (let n = 0; n < 300; n++) link.receive(FrameKind.bounce, link.last(FrameKind.tell));
-  await system.settle();
+  await system.time.run(10).then(system.settle);
   expect(letters.length).toBeLessThan(300);
   expect(system.events).toContainEqual(expect.objectContaining({ kind: 'nodeRefused' }));
   expect([systemStats(system.main).deadLetters.waiting, link.refused]).toEqual([300, []]);

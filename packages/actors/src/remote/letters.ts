@@ -7,12 +7,13 @@
  * LETTER-2: a letter is counted on the node where the message died, as every dead letter is.
  * LETTER-3 (ACTORS-W4): without room in the heap, or for the stand-ins of its references, it comes
  *   without its payload; long after its receiver's end (ENDED-1) without its name as well. Without
- *   a slot it does not come, and is counted all the same.
+ *   a slot it does not come, and is counted all the same. But see waiting-letters.ts.
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
 import { ActorsError } from '../errors.js';
 import { MessageSlot } from '../layouts.js';
+import { isOverLimit } from '../memory.js';
 import { BY_REFERENCE, HOLDS_REFS, RETURNED_MESSAGE, SERIES, TIMER_MESSAGE } from '../phases.js';
 import { refuseRequest } from '../reply.js';
 import { causeBits, postLetter, takesLetters, WITHOUT_PAYLOAD } from '../returned-letters.js';
@@ -30,6 +31,7 @@ import type { Peer, StandIn } from './peer.js';
 import type { Shapes } from './shapes.js';
 import { setHandedOut } from './stand-in-marks.js';
 import { ifRoom } from './stand-ins.js';
+import { WaitingLetters } from './waiting-letters.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const {
@@ -62,8 +64,17 @@ interface Written {
   readonly payload: Entering | undefined;
 }
 
+/** A message of this node's that is dead. */
+interface Dead {
+  readonly sender: IdWords;
+  /** Of its receiver. */
+  readonly standIn: StandIn | undefined;
+  readonly cause: DeadLetterCause;
+}
+
 /** See the file's header. */
 export class Letters {
+  readonly waiting: WaitingLetters;
   readonly #thread: ActorThread;
   readonly #border: Border;
   readonly #shapes: Shapes;
@@ -71,6 +82,7 @@ export class Letters {
   readonly #cargo: Cargo;
 
   constructor({ thread, border, shapes, attachments, cargo }: MailParts) {
+    this.waiting = new WaitingLetters(thread);
     this.#thread = thread;
     this.#border = border;
     this.#shapes = shapes;
@@ -116,48 +128,78 @@ export class Letters {
 
   /** A letter for an actor here. */
   receive(peer: Peer, own: IdWords, frame: Frame): void {
-    const { low, high } = own;
+    if (this.#thread.behaviourOf(own.low, own.high) < 0) return;
+    const from = lastKnown(peer, { low: frame.fromLow, high: frame.fromHigh }) ?? ENDED;
+    this.#handOut(from);
+    this.waiting.offer(peer.id, own, frame, (kept, mayWait) =>
+      this.#postReceived(peer, own, from, kept, mayWait));
+  }
+
+  /** A message that this node has sent came back: it is dead here. */
+  returned(peer: Peer, frame: Frame, cause: DeadLetterCause): void {
+    const dead = { sender: this.#senderIn(frame), standIn: lastKnown(peer, frame), cause };
+    if (!this.#hasSender(dead)) return this.#bury(dead, frame);
+    this.#handOut(dead.standIn ?? ENDED);
+    this.waiting.offer(peer.id, dead.sender, frame, (kept, mayWait) =>
+      this.#postDead(dead, kept, mayWait));
+  }
+
+  #postReceived(peer: Peer, own: IdWords, from: IdWords, frame: Frame, mayWait: boolean): boolean {
     const thread = this.#thread;
-    if (thread.behaviourOf(low, high) < 0) return;
     const behaviour = peer.behaviours.get(frame.number - 1) ?? -1;
     const index = frame.detail & MESSAGE_MASK;
     const carried = this.#carried(behaviour, index, frame.detail);
     const payload =
       behaviour < 0 ? NO_CARGO : ifRoom(() => this.#cargo.enter(peer, carried, frame));
-    const from = lastKnown(peer, { low: frame.fromLow, high: frame.fromHigh }) ?? ENDED;
-    this.#handOut(from);
     const header = (frame.detail & LETTER_BITS) | RETURNED_MESSAGE;
-    const slot = this.#write({ from, header, index, receiver: behaviour + 1, payload });
-    thread.mail.notices.enter(indexOfId(low));
+    const slot = this.#write({ from, header, index, receiver: behaviour + 1, payload }, mayWait);
+    if (slot === 0) return false;
+    thread.mail.notices.enter(indexOfId(own.low));
     postLetter(thread, slot, own);
+    return true;
   }
 
-  /** A message that this node has sent came back: it is dead here. */
-  returned(peer: Peer, frame: Frame, cause: DeadLetterCause): void {
-    const thread = this.#thread;
-    const standIn = lastKnown(peer, frame);
-    const { detail } = frame;
-    const index = detail & MESSAGE_MASK;
-    const payload = standIn && ifRoom(() =>
-      this.#cargo.enter(undefined, this.#carried(standIn.behaviour, index, detail), frame));
-    const sender = this.#senderIn(frame);
-    if (sender.low === 0 || !thread.isAlive(sender.low, sender.high)) {
-      if (standIn === undefined) return thread.letters.count(cause);
-      const header = detail & LETTER_BITS;
-      const slot = this.#write({ from: NOBODY, header, index: 0, receiver: 0, payload }, cause);
-      this.#address(slot, standIn);
-      refuseRequest(thread, slot, 'ACTORS_EXITED', 'was not delivered', cause);
-      return;
+  #postDead(dead: Dead, frame: Frame, mayWait: boolean): boolean {
+    if (!this.#hasSender(dead)) {
+      this.#bury(dead, frame);
+      return true;
     }
-    const header = (detail & HOLDS_REFS) | RETURNED_MESSAGE | causeBits(cause);
+    const thread = this.#thread;
+    const { sender, standIn, cause } = dead;
+    const header = (frame.detail & HOLDS_REFS) | RETURNED_MESSAGE | causeBits(cause);
     const from = standIn ?? ENDED;
+    const index = frame.detail & MESSAGE_MASK;
     const receiver = standIn === undefined ? 0 : standIn.behaviour + 1;
-    this.#handOut(from);
-    const slot = this.#write({ from, header, index, receiver, payload }, cause);
+    const payload = this.#payloadOf(dead, frame);
+    const slot = this.#write({ from, header, index, receiver, payload }, mayWait, cause);
+    if (slot === 0) return false;
     this.#address(slot, from);
     thread.letters.end(slot, cause);
     thread.mail.notices.enter(indexOfId(sender.low));
     postLetter(thread, slot, sender);
+    return true;
+  }
+
+  /** Of one that nobody takes back. */
+  #bury(dead: Dead, frame: Frame): void {
+    const { standIn, cause } = dead;
+    if (standIn === undefined) return this.#thread.letters.count(cause);
+    const header = frame.detail & LETTER_BITS;
+    const payload = this.#payloadOf(dead, frame);
+    const slot =
+      this.#write({ from: NOBODY, header, index: 0, receiver: 0, payload }, false, cause);
+    this.#address(slot, standIn);
+    refuseRequest(this.#thread, slot, 'ACTORS_EXITED', 'was not delivered', cause);
+  }
+
+  #hasSender({ sender: { low, high } }: Dead): boolean {
+    return low !== 0 && this.#thread.isAlive(low, high);
+  }
+
+  #payloadOf({ standIn }: Dead, frame: Frame): Entering | undefined {
+    if (standIn === undefined) return undefined;
+    const carried = this.#carried(standIn.behaviour, frame.detail & MESSAGE_MASK, frame.detail);
+    return ifRoom(() => this.#cargo.enter(undefined, carried, frame));
   }
 
   /** A letter has a reference to whom it was for. */
@@ -184,16 +226,23 @@ export class Letters {
   }
 
   /**
-   * LETTER-3. @param cause of one that is not counted yet
+   * LETTER-3; 0 if it waits instead. @param cause of one that is not counted yet
    * @throws ActorsError ACTORS_SLOTS_EXHAUSTED
    */
-  #write(written: Written, cause?: DeadLetterCause): number {
+  #write(written: Written, mayWait: boolean, cause?: DeadLetterCause): number {
     const { mail, letters } = this.#thread;
     let slot = 0;
     try {
       slot = mail.reserve(written.from.low);
       this.#fill(slot, written);
     } catch (error) {
+      if (mayWait && error instanceof ActorsError && !isOverLimit(error)) {
+        if (slot === 0) return 0;
+        mail.release(slot);
+        // Threads that sleep have what others freed of their heap (SLEEPER-1).
+        mail.notices.wakeAll();
+        return 0;
+      }
       if (slot === 0 && cause !== undefined) letters.count(cause);
       if (slot === 0 || !(error instanceof ActorsError)) throw error;
       this.#fill(slot, { ...written, payload: undefined });

@@ -74,6 +74,8 @@ export class Peer implements PackTarget {
   #waiting: Parcel[] = [];
   /** When so many of `givenBytes` have arrived, so has all mail that was returned to it. */
   #returnedBytes = 0;
+  /** The same of the last pause. */
+  #pausedBytes = 0;
 
   constructor({ seat, pack, timers, onFull }: PeerParts, { id, number, state }: Neighbour) {
     this.#seat = seat;
@@ -120,9 +122,13 @@ export class Peer implements PackTarget {
   send(kind: number, fields: Partial<Frame>, attachment?: Uint8Array): void {
     if (this.state === 'gone') return; // LOSS-1; no mail comes this far, and so no attachment
     this.#pack.add(this, kind, fields, attachment);
-    if (kind !== FrameKind.letter && kind !== FrameKind.bounce) return;
-    // A pack that is open has the frame, and arrives whole or not at all.
-    this.#returnedBytes = this.givenBytes + Number(this.#pack.isOpen);
+    if (kind === FrameKind.letter || kind === FrameKind.bounce) this.#returnedBytes = this.#mark();
+    else if (kind === FrameKind.pause) this.#pausedBytes = this.#mark();
+  }
+
+  /** A pack that is open has the last frame, and arrives whole or not at all. */
+  #mark(): number {
+    return this.givenBytes + Number(this.#pack.isOpen);
   }
 
   sendPlainTell(tell: PlainTell): void {
@@ -165,6 +171,11 @@ export class Peer implements PackTarget {
   /** True while mail that was returned to the node is not known to have arrived. */
   get isOwedMail(): boolean {
     return this.arrivedBytes < this.#returnedBytes;
+  }
+
+  /** The same of the last pause that it was sent. */
+  get isOwedPause(): boolean {
+    return this.arrivedBytes < this.#pausedBytes;
   }
 
   /** Of `givenBytes`, the first so many have arrived or come back. */

@@ -3,6 +3,7 @@ import { expect, test, vi } from 'vitest';
 import type { ClusterSeat } from '../contract/cluster.js';
 import { FAR, near } from '../fixtures/near-node.js';
 import { FrameKind } from './frame.js';
+import { KEPT } from './ended-stand-ins.js';
 import { Peer } from './peer.js';
 import type { StandIn } from './peer.js';
 import { GONE_MAX, GONE_WHOLE_MS, Peers } from './peers.js';
@@ -64,13 +65,13 @@ test('each node is forgotten so once, by the clock of the system', async () => {
   expect(times).toBe(2);
 });
 
-test('of all stand-ins that end with a node the last are kept when the next goes', () => {
+test('of all stand-ins that end with a node the last are kept when one goes 5 s later', () => {
   const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, timers, () => undefined);
-  const all = ['b', 'c'].map((id, n) => peers.meet({ id, number: 2 + n, state: 'alive' }) as Peer);
-  for (const peer of all) {
+  const all = [...'bcd'].map((id, n) => peers.meet({ id, number: 2 + n, state: 'alive' }) as Peer);
+  for (const [n, peer] of all.entries()) {
     peer.state = 'gone';
-    peers.leave(peer, 0);
+    peers.leave(peer, [0, 1, KEPT.ms][n]);
     for (let key = 0; key < 2_000; key++) peer.remember(key, {} as StandIn);
   }
-  expect(all.map(({ ended }) => ended.size)).toEqual([1_024, 2_000]);
+  expect(all.map(({ ended }) => ended.size)).toEqual([1_024, 2_000, 2_000]);
 });

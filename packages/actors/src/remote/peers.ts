@@ -1,6 +1,7 @@
 /** The nodes that an exchange knows, this one included. */
 import type { ClusterSeat, Neighbour } from '../contract/cluster.js';
 import type { IdWords } from '../spawn.js';
+import { KEPT } from './ended-stand-ins.js';
 import { Pack } from './pack.js';
 import type { Parcel } from './pack.js';
 import { Peer } from './peer.js';
@@ -107,11 +108,11 @@ export class Peers {
     return known.find((peer) => peer?.number === high >>> 16) ?? known[0];
   }
 
-  /** Their links have given back what they had. Mail that still waits here keeps its own `Peer`. */
+  /** What their links gave back has been undone. Mail that still waits keeps its own `Peer`. */
   #trimGone(nowMs: number): void {
     for (const [id, sinceMs] of this.#goneMs) {
       const peer = this.#gone.get(id);
-      peer?.ended.trim();
+      if (nowMs >= sinceMs + KEPT.ms) peer?.ended.trim();
       if (nowMs < sinceMs + GONE_WHOLE_MS) continue;
       this.#goneMs.delete(id);
       if (peer !== undefined) this.#gone.set(id, peer.blank());

@@ -5,6 +5,8 @@
  *   to be started or found is missing, a message is a dead letter.
  * RECEPTION-2: a malformed frame closes its connection. The frames around it count.
  * RECEPTION-3: what cannot be handled is told once a second at most, so that it floods no log.
+ * RECEPTION-4 (ACTORS-T1): a link gives back all that it has at once. From one step to the next
+ *   about UNDONE_BYTES of that are undone, in order.
  */
 import type { ReturnCause } from '@ganglion/distribution';
 import { idKey } from '../actor-id.js';
@@ -15,8 +17,8 @@ import type { Bonds } from './bonds.js';
 import type { Border } from './border.js';
 import type { ClusterActors } from './cluster-actors.js';
 import type { ExchangeParts } from './exchange-parts.js';
-import { encodeFrame, FrameKind, FrameReader, isRequest } from './frame.js';
-import type { Frame } from './frame.js';
+import { encodeFrame, FrameKind, isRequest, readFrame } from './frame.js';
+import type { Frame, FrameReader } from './frame.js';
 import type { HandOns } from './hand-ons.js';
 import type { IncomingMail } from './incoming.js';
 import type { Letters } from './letters.js';
@@ -31,6 +33,15 @@ import type { StrangersParts } from './strangers.js';
 import type { Tethers } from './tethers.js';
 import { exitOf, missing } from './told-exit.js';
 import type { Watches } from './watches.js';
+
+/** Some milliseconds, if the frames are the smallest. */
+export const UNDONE_BYTES = 32_768;
+
+interface Returned {
+  readonly to: string;
+  readonly parcel: Parcel;
+  readonly cause: ReturnCause;
+}
 
 export interface ReceptionParts extends Pick<ExchangeParts, 'thread' | 'seat' | 'emit'>,
   Omit<StrangersParts, 'thread'> {
@@ -50,6 +61,9 @@ export interface ReceptionParts extends Pick<ExchangeParts, 'thread' | 'seat' | 
 /** See the file's header. */
 export class Reception {
   readonly #parts: ReceptionParts;
+  /** See RECEPTION-4. */
+  readonly #returned: Returned[] = [];
+  #undoneBytes = 0;
   #toldMs = -Infinity;
   #untold = 0;
 
@@ -71,8 +85,34 @@ export class Reception {
 
   /** See RECEPTION-1. */
   returned(to: string, parcel: Parcel, cause: ReturnCause): void {
-    this.#each(parcel, to, (frame) => this.#undo(to, frame, cause));
-    this.#parts.attachments.free(parcel.attachment);
+    this.#returned.push({ to, parcel, cause });
+    this.#undoSome();
+  }
+
+  /** True while there is something to undo. */
+  get isBusy(): boolean {
+    return this.#returned.length > 0;
+  }
+
+  /** True while letters wait for room. */
+  get waits(): boolean {
+    return this.#parts.letters.waiting.waits;
+  }
+
+  /** Goes on with both. */
+  step(): void {
+    this.#undoneBytes = 0;
+    if (this.waits) this.#parts.letters.waiting.retry((node, text) => this.#tell(node, text));
+    this.#undoSome();
+  }
+
+  #undoSome(): void {
+    while (this.isBusy && this.#undoneBytes < UNDONE_BYTES) {
+      const { to, parcel, cause } = this.#returned.shift() as Returned; // it is busy
+      this.#undoneBytes += parcel.frames.length;
+      this.#each(parcel, to, (frame) => this.#undo(to, frame, cause));
+      this.#parts.attachments.free(parcel.attachment);
+    }
   }
 
   #each(parcel: Parcel, node: string, handle: (frame: FrameReader) => void): boolean {
@@ -203,7 +243,5 @@ export class Reception {
 
 /** One that outlasts the bytes that it has come in. */
 function copyOf(frame: Frame): Frame {
-  const copy = new FrameReader(encodeFrame(frame.kind, frame));
-  copy.next();
-  return copy;
+  return readFrame(encodeFrame(frame.kind, frame));
 }

@@ -81,6 +81,26 @@ test('a flush of the seat is one of its links', async () => {
   expect(lengths).toEqual([1, 2]);
 });
 
+test('INCOMING-6: the frames of a node that is full arrive, and still wait there', async () => {
+  const { time, a, b } = await seats('a', 'b');
+  const full = new Set(['a']);
+  let arrived = 0;
+  for (const { seat } of [a, b]) seat.take({
+    changed: () => undefined,
+    ended: () => undefined,
+    receive: () => void (arrived += 1),
+    returned: () => undefined,
+    isFull: (from) => full.has(from),
+    attachments: { allocate: () => undefined, free: () => undefined },
+  });
+  a.seat.send('b', new Uint8Array(8));
+  await time.run(1_000);
+  expect([arrived, a.seat.bufferedBytes('b')]).toEqual([1, 8]);
+  full.clear();
+  await time.run(100);
+  expect([arrived, a.seat.bufferedBytes('b')]).toEqual([1, 0]);
+});
+
 test('EXCHANGE-1: frames outlast a partition of any length that removes nobody', async () => {
   const ids = ['a', 'b', 'c'];
   const { time, network, a, b } = await seats(...ids);

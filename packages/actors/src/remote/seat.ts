@@ -56,6 +56,7 @@ class MemberSeat implements ClusterSeat {
         .some((member) => member.id === id && member.start === boot),
       // Exits, links and names are frames too: none may be lost between two members (EXCHANGE-1).
       awaits: (id) => addresses().has(id),
+      isFull: (id) => this.#handler?.isFull?.(id) ?? false,
       receive: (...frame) => this.#handler?.receive(...frame),
       returned: (...frame) => this.#handler?.returned(...frame),
       attachments: {

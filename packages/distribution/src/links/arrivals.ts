@@ -28,6 +28,7 @@ export type LinkRefusal = Fault | 'address' | 'boot' | 'stranger' | 'silence' | 
 const ACKNOWLEDGE_MS = 10;
 
 interface Sender {
+  readonly from: string;
   readonly inbox: Inbox;
   readonly receive: Receive;
   /** Of the greeting that was taken last. */
@@ -158,6 +159,7 @@ export class Arrivals {
     this.#sessions += 1;
     const inbox = new Inbox({ boot: options.boot, number: this.#sessions }, boot);
     return {
+      from,
       inbox,
       serial,
       receive: (frame, attachment) => {
@@ -182,20 +184,25 @@ export class Arrivals {
     const fault = inbox.take(frame, receive);
     if (fault !== undefined) this.#refuse(connection, fault);
     else if (inbox.isUrgent) this.#acknowledge(sender);
-    else {
-      this.#owed.add(sender);
-      this.#timer ??= this.#options.timers.after(ACKNOWLEDGE_MS, () => {
-        this.#timer = undefined;
-        for (const each of this.#owed) this.#acknowledge(each);
-        this.#owed.clear();
-      });
-    }
+    else this.#acknowledgeLater(sender);
   }
 
-  #acknowledge({ inbox, connection }: Sender): void {
-    const number = connection === undefined ? undefined : inbox.acknowledge();
-    if (connection === undefined || number === undefined) return;
-    sendOrClose(connection, encodeAcknowledgement(number));
+  #acknowledgeLater(sender: Sender): void {
+    this.#owed.add(sender);
+    this.#timer ??= this.#options.timers.after(ACKNOWLEDGE_MS, () => {
+      const owed = [...this.#owed];
+      this.#timer = undefined;
+      this.#owed.clear();
+      for (const each of owed) this.#acknowledge(each);
+    });
+  }
+
+  #acknowledge(sender: Sender): void {
+    const { from, inbox, connection } = sender;
+    if (connection === undefined) return;
+    if (this.#options.isFull(from)) return this.#acknowledgeLater(sender);
+    const number = inbox.acknowledge();
+    if (number !== undefined) sendOrClose(connection, encodeAcknowledgement(number));
   }
 
   #refuse(connection: Connection, reason: LinkRefusal): void {

@@ -74,6 +74,12 @@ export interface LinksOptions {
    */
   readonly awaits?: (id: string) => boolean;
   /**
+   * Whether a node's frames, which are received all the same, go unacknowledged for now: they stay
+   * among its `bufferedBytes`. A new connection, as after `silenceMs`, acknowledges all.
+   * @default for none
+   */
+  readonly isFull?: (id: string) => boolean;
+  /**
    * A connection that acknowledges nothing for so long is replaced. Longer than a frame of the
    * largest size takes.
    * @default 15000
@@ -102,6 +108,7 @@ export const linksDefaults: Readonly<Required<Limits>> = Object.freeze({
   attachments: { allocate: () => undefined, free: () => undefined },
   admits: () => true,
   awaits: () => false,
+  isFull: () => false,
   bufferedBytesMax: 64 * 1_024 * 1_024,
   bufferedFramesMax: 1_048_576,
   giveUpMs: 60_000,

@@ -347,6 +347,17 @@ describe('CLUSTER-C8: links()', () => {
     expect(told).toEqual(['notDelivered b: 1']);
   });
 
+  it('acknowledge nothing of a node that is full, until it connects anew', async () => {
+    const { told, start, pass } = linkScene();
+    const a = await start('a', { silenceMs: 1_000 });
+    await start('b', { isFull: (id) => id === 'a' });
+    a.send('b', new Uint8Array(2 ** 22));
+    await pass(500);
+    expect([told.length, a.bufferedBytes('b')]).toEqual([1, 2 ** 22]);
+    await pass(1_000);
+    expect([told.length, a.bufferedBytes('b')]).toEqual([1, 0]);
+  });
+
   it('try soon again after frames have arrived', async () => {
     const { network, told, start, pass } = linkScene();
     const seen: Watch = { frames: 0 };

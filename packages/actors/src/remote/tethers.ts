@@ -16,6 +16,7 @@ import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Peer, StandIn } from './peer.js';
+import { sweep } from './sweep.js';
 
 export interface TethersParts {
   readonly thread: ActorThread;
@@ -93,14 +94,15 @@ export class Tethers {
   /** A node is gone; its stand-ins have yet to end. */
   forget(gone: Peer): void {
     const { thread, bonds } = this.#parts;
-    for (const [index, { own, peer, number }] of this.#started) {
-      if (peer !== gone) continue;
-      this.#started.delete(index);
-      const end = peer.tethers.get(number);
+    if (gone.tethers.size > 0) for (const { own, peer, number } of this.#started.values()) {
+      const end = peer === gone ? peer.tethers.get(number) : undefined;
       if (end === undefined || bonds.lost(peer, own, end) || isNormal(end.detail)) continue;
       thread.mail.notices.signal(own.low, own.high, Signal.killed);
     }
     gone.tethers.clear();
+    sweep(thread.timers, this.#started.entries(), ([index, { peer }]) => {
+      if (peer === gone) this.#started.delete(index);
+    });
   }
 
   #untie(standIn: StandIn, number: number): void {

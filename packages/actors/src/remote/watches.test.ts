@@ -1,12 +1,14 @@
 /** A monitor of an actor elsewhere hears what one beside that actor does. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { ref, reply, value } from '../kinds.js';
+import { Relations } from '../relations.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
+import { SWEPT_MAX } from './sweep.js';
 import { RETRIED_MAX } from './watches.js';
 
 /** So many starts fail from now on. */
@@ -107,6 +109,23 @@ test('WATCH-2: of many actors without a monitor some are looked at each time', a
   expect(before - left()).toBe(RETRIED_MAX);
   await pass(nodes, 100, 100);
   expect(left()).toBe(0);
+});
+
+test('WATCH-2: a node that is gone gets no deputy again, while it is being forgotten', async () => {
+  const count = SWEPT_MAX + 10;
+  failingStarts = 0;
+  const options = { behaviours: [Frail], workers: 1, relations: SWEPT_MAX, maxActors: 2 * count };
+  const nodes = steppedCluster(['a', 'b'], options);
+  const b = nodes.system('b');
+  // Just before the first retry.
+  b.time.timers.after(100, () => nodes.change('a', 'gone'));
+  for (let n = 0; n < count; n++) nodes.system('a').spawnOn('b', Frail);
+  await nodes.settle();
+  const making = vi.spyOn(Relations.prototype, 'make');
+  await pass(nodes, 200, 100);
+  const monitors = making.mock.calls.length;
+  making.mockRestore();
+  expect([monitors, b.main.relations.records.used]).toEqual([0, 0]);
 });
 
 test('WATCH-2: however fast actors come, no line is left while monitors are free', async () => {

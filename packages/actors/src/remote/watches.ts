@@ -22,6 +22,7 @@ import type { Frame } from './frame.js';
 import type { Peer } from './peer.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 import { ifRoom } from './stand-ins.js';
+import { sweep } from './sweep.js';
 
 /** A search for a free monitor reads them all. */
 const RETRY_MS = 100;
@@ -106,10 +107,10 @@ export class Watches {
 
   /** A node is gone. */
   forget(peer: Peer): void {
-    for (const [key, { peers }] of this.#watched) {
+    sweep(this.#thread.timers, this.#watched.entries(), ([key, { peers }]) => {
       peers.delete(peer);
       if (peers.size === 0) this.#watched.delete(key);
-    }
+    });
     const { deputy } = peer;
     if (deputy === undefined) return;
     this.#peers.delete(indexOfId(deputy.low));
@@ -171,7 +172,7 @@ export class Watches {
     for (const watch of retried) {
       const { peer, watched } = watch;
       const { id, peers } = watched;
-      if (!peers.has(peer)) continue;
+      if (!peers.has(peer) || peer.state === 'gone') continue;
       // A start hides the exit before it just before it completes, and may begin while this looks.
       const before = this.#lastExited(id);
       const isTried: boolean = hasRoom && this.#wordOf(id, 'phase') !== Phase.starting;

@@ -307,6 +307,7 @@ export class Control implements SupervisedActors {
     if ((bits & Report.started) !== 0) node.started();
     if ((bits & Report.terminating) !== 0) node.terminating();
     if ((bits & Report.exited) === 0) return;
+    this.#exchange?.clusterActors.leases.lookIfFenced();
     const event = (bits & Report.death) === 0 ? undefined : this.#workers.deaths;
     node.exited({ ...this.#endingOf(index), event });
   }

@@ -32,16 +32,16 @@ export class ClusterActors {
   readonly once: ClusterWide;
   readonly shards: ShardHolder;
   readonly routes: ShardRoutes;
-  readonly #leases: Leases;
+  readonly leases: Leases;
   readonly #timers: Timers;
   #leaving: Promise<void> | undefined;
   #isStopping = false;
   #isClosed = false;
 
   constructor(given: ClusterActorsParts) {
-    this.#leases = new Leases(given.thread, given.lease);
+    this.leases = new Leases(given.thread, given.lease);
     this.#timers = given.thread.timers;
-    const parts = { ...given, leases: this.#leases };
+    const parts = { ...given, leases: this.leases };
     this.once = new ClusterWide(parts);
     this.shards = new ShardHolder(parts);
     this.routes = new ShardRoutes(parts);
@@ -126,6 +126,6 @@ export class ClusterActors {
   /** Lets other nodes take over. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#leases.close();
+    await this.leases.close();
   }
 }

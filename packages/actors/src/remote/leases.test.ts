@@ -47,6 +47,17 @@ test('LEASES-1: a new lease is not fenced for one that has run out meanwhile', a
   expect([lost, fenceMs()]).toEqual([['first'], 3_000]);
 });
 
+test('LEASES-4: a lease is lost in the millisecond in which workers fence', async () => {
+  const { leases, time, fenceMs } = holder();
+  const lost: number[] = [];
+  await leases.take('1000.75', () => void lost.push(time.nowMs));
+  for (const nowMs of [999.75, 1_000.25]) {
+    time.nowMs = nowMs;
+    leases.lookIfFenced();
+  }
+  expect([lost, fenceMs()]).toEqual([[1_000.25], 1_000]);
+});
+
 test('CLUSTER-C6: a process that stands still in a look runs nothing longer for it', async () => {
   const { leases, time, fenceMs } = holder(() => void (time.nowMs += 400));
   await leases.take('1000', () => undefined);

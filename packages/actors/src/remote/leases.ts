@@ -6,6 +6,8 @@
  * LEASES-2: a lease that has run out between two looks is lost, even if a late renewal has made it
  *   good again: what ran under it may have been fenced, or not been started.
  * LEASES-3: many leases are looked at less often, but four times in what the shortest has left.
+ * LEASES-4: workers fence without a look (FENCE-1). So one is made before a supervisor hears of an
+ *   exit after that time, or it would take the loss of its lease for a failure of its child.
  */
 import type { Consensus, Lease } from '@ganglion/distribution/contract';
 import type { Timer } from '@ganglion/runtime/contract';
@@ -23,7 +25,7 @@ const FENCE_MS_MAX = 2 ** 30;
 
 interface Held {
   readonly lost: () => void;
-  /** As the last look found it. */
+  /** As the last look found it, in the whole milliseconds of the workers' fence. */
   untilMs: number;
 }
 
@@ -77,6 +79,11 @@ export class Leases {
     void lease.release().catch(() => undefined); // it ends with this node's session
   }
 
+  /** See LEASES-4. */
+  lookIfFenced(): void {
+    if (this.#thread.clock.monotonicMs() >= this.#fenceMs) this.#watch();
+  }
+
   /** Resolves when the others can have what this node held. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -117,7 +124,7 @@ export class Leases {
     // The time first: a process that stands still between the two must not gain by it.
     const nowMs = this.#thread.clock.monotonicMs();
     const isGood = nowMs < held.untilMs && lease.isHeld();
-    if (isGood) held.untilMs = nowMs + lease.validForMs();
+    if (isGood) held.untilMs = Math.floor(nowMs + lease.validForMs());
     else {
       this.release(lease);
       held.lost();

@@ -105,6 +105,23 @@ test('SINGLETON-TREE-1: a lease lost in silence ends the tree, which restarts no
   expect(begun).toHaveLength(4);
 });
 
+test('SINGLETON-TREE-1: who is fenced before the next look is no failure of its tree', async () => {
+  const nodes = cluster('a', 'b');
+  const a = nodes.system('a');
+  const seller = a.singleton('Office', office).ref('seller');
+  await nodes.settle();
+  await pass(nodes, 50);
+  nodes.change('a', 'suspect');
+  // The lease lasts for 1,000 ms from here, and is looked at 50 ms before and after its end.
+  await pass(nodes, 1_010);
+  seller.tell.order({ count: 1 });
+  await nodes.settle();
+  expect(a.events).toEqual([{
+    kind: 'exit', actor: 'Office', reason: 'killed',
+    text: 'its lease is not held for certain any more',
+  }]);
+});
+
 test('SINGLETON-TREE-2: a tree that gave up moves, and is back at a lone node', async () => {
   const nodes = cluster('a', 'b');
   const [here, there] = ['a', 'b'].map((node) =>

@@ -16,6 +16,7 @@ import type { SupervisorNode } from '../control/supervisor-node.js';
 import type { SupervisorPlan } from '../protocol.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
+import { LEASE_LOST } from '../worker/fence.js';
 import type { Leases } from './leases.js';
 import { Restarts } from './restarts.js';
 import { Tenancy } from './tenancy.js';
@@ -65,8 +66,7 @@ export class SingletonTree implements Tenant {
     const tree = this.#tree;
     this.#tree = undefined;
     if (tree === undefined) return;
-    const text = 'its lease is not held for certain any more';
-    this.#parts.emit({ kind: 'exit', actor: this.#name, reason: 'killed', text });
+    this.#parts.emit({ kind: 'exit', actor: this.#name, reason: 'killed', text: LEASE_LOST });
     this.#killed = tree.kill().then(() => void tree.release());
   }
 

@@ -52,6 +52,24 @@ test('a link with a singleton is made anew with the next one', async () => {
   expect(a.exits.map(({ reason }) => reason)).toEqual(['crashed', 'killed']);
 });
 
+test('SINGLETON-1: one whose lease has run out says so', async () => {
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Counter] });
+  const a = nodes.system('a');
+  const total = a.singleton('total', Counter, { count: 5 });
+  await nodes.settle();
+  a.exit(total, 'killed');
+  await nodes.settle();
+  await a.time.run(1_000);
+  await nodes.settle();
+  nodes.change('a', 'suspect');
+  await a.time.run(1_200);
+  await nodes.settle();
+  expect(a.exits).toMatchObject([
+    { reason: 'killed', text: '' },
+    { reason: 'killed', text: 'its lease is not held for certain any more' },
+  ]);
+});
+
 test('LEASES-2: a singleton comes back whose lease ran out for a moment only', async () => {
   const nodes = steppedCluster(['a', 'b'], { behaviours: [Counter] });
   const a = nodes.system('a');

@@ -11,10 +11,23 @@ import { ActorBlock, SystemBlock } from '../layouts.js';
 import { Signal } from '../phases.js';
 import type { ActorThread } from '../thread.js';
 
-/** True if the lease that an actor runs under may have ended (FENCE-1, FENCE-2). */
-export function isFenced({ words, memory, clock }: ActorThread, block: number): boolean {
+/** The text of an exit for that reason. */
+export const LEASE_LOST = 'its lease is not held for certain any more';
+
+function isPastFence({ words, memory, clock }: ActorThread): boolean {
   const { system } = memory.region.plan.sections;
   const fenceMs = Atomics.load(words, system.word + SystemBlock.word.fenceMs);
-  if (((fenceMs - Math.floor(clock.monotonicMs())) | 0) <= 0) return true;
-  return (Atomics.load(words, block + ActorBlock.word.signals) & Signal.killed) !== 0;
+  return ((fenceMs - Math.floor(clock.monotonicMs())) | 0) <= 0;
+}
+
+/** True if the lease that an actor runs under may have ended (FENCE-1, FENCE-2). */
+export function isFenced(thread: ActorThread, block: number): boolean {
+  return isPastFence(thread) ||
+    (Atomics.load(thread.words, block + ActorBlock.word.signals) & Signal.killed) !== 0;
+}
+
+/** Why an actor is killed, as far as its worker knows: a signal carries no text. */
+export function killText(thread: ActorThread, block: number): string {
+  const hasEpoch = thread.words[block + ActorBlock.plain.epoch] !== 0;
+  return hasEpoch && isPastFence(thread) ? LEASE_LOST : '';
 }

@@ -36,7 +36,7 @@ import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { Activations, ACTIVE } from './activations.js';
 import type { Activation } from './activations.js';
-import { isFenced } from './fence.js';
+import { isFenced, killText } from './fence.js';
 import { HandlerSteps } from './handler-steps.js';
 import { Instances } from './instances.js';
 import { NewsTurns } from './news.js';
@@ -269,11 +269,12 @@ export class Lives {
     index: number,
     block: number,
     reason: ExitReason,
-    text: string,
+    told: string,
     error: unknown,
     report: number = Report.exited,
   ): void {
     const words = this.words;
+    const text = reason === 'killed' && told === '' ? killText(this.thread, block) : told;
     this.thread.actorTimers.ended(index);
     this.thread.buffers.endOfActor(index);
     const isSupervised = words[block + RESTART_TYPE] !== 0;

@@ -41,6 +41,11 @@ function usedBefore(id: string): string {
     '(--reuse-id) if that disk will never run again';
 }
 
+function notRemoved(id: string): string {
+  return `the id ${id} belongs to a member with another disk, which is not removed yet: if that ` +
+    `has ended, start this node again when the others say that ${id} is gone`;
+}
+
 /** Nodes that are let in at once; more ask again. */
 const ADMITTING_MAX = 256;
 
@@ -78,7 +83,8 @@ export class Admission {
       if (!leads && this.#mustWait(node)) return undefined;
       // Not left to the log: if the old disk's removal came first there, the new one would be in
       // before the group has let go of its id, and would vote without what it had promised.
-      const refusal = log.registry.refusal(node);
+      const isTaken = (log.registry.node(node.id) ?? node).disk !== node.disk;
+      const refusal = reuseId && isTaken ? notRemoved(node.id) : log.registry.refusal(node);
       if (refusal !== undefined) return refusal;
       await log.reached(await consensus.propose(encodeCommand({ kind: 'join', ...node })));
       return log.registry.has(node) ? undefined : log.registry.refusal(node);

@@ -63,6 +63,17 @@ describe('CLUSTER-C1: a cluster is born once', () => {
     expect(a?.consensus.status().committedIndex).toBe(before);
   });
 
+  it('a node that is to reuse an id too early is told to wait for the removal', async () => {
+    const { machines } = await started(['a', 'b', 'c']);
+    await machines.crash('b');
+    machines.replace('b');
+    await expect(machines.pass(machines.join('b', { reuseId: true }))).rejects.toMatchObject({
+      code: 'DISTRIBUTION_JOIN_REFUSED',
+      message: 'the id b belongs to a member with another disk, which is not removed yet: if ' +
+        'that has ended, start this node again when the others say that b is gone',
+    });
+  });
+
   it('a node with a new disk is taken in once the old one was removed, and has a say', async () => {
     const { machines, nodes: [a] } = await started(['a', 'b', 'c']);
     await machines.crash('b');

@@ -217,6 +217,18 @@ it('a member that nobody answers says whom it has asked, at once and in the end'
   expect(told).toEqual([sentence(3_000), sentence(6_000)]);
 });
 
+it('a founder that comes back alone says why it founds nothing, and whom it needs', async () => {
+  const { machines, nodes } = await started(['a', 'b', 'c']);
+  for (const node of nodes) await machines.pass(node.leave());
+  const options = { bootstrap: true, discovery: seeds([]), joinMs: 4_000 };
+  await expect(machines.pass(machines.join('a', options))).rejects.toMatchObject({
+    code: 'DISTRIBUTION_NO_QUORUM',
+    message: 'no other member of the cluster shop has answered within 4000 ms; it has no seeds; ' +
+      'the storage of a belongs to that cluster, so it founds none, and waits for the members ' +
+      'that ran last',
+  });
+});
+
 it('a node that waits in vain for the registry of another leaves no timer behind', async () => {
   const machines = new ClusterMachines();
   const consensus = single({ id: 'a', retainedMax: 1 });

@@ -1,6 +1,7 @@
 /** The wait of a node that has a cluster until this start of it is a member, and why that fails. */
 import { textOf } from '@ganglion/runtime';
 import { DistributionError } from '../errors.js';
+import { NO_SEEDS } from './discovery.js';
 import { ASK_MS, PATIENCE_MS, publicHint } from './entrance.js';
 import type { ClusterNodeParts } from './node-parts.js';
 
@@ -91,7 +92,8 @@ export class Comeback {
   }
 
   #lateness(waitedMs: number): DistributionError {
-    const { options: { id, cluster, clock, publicAddress }, swim, seedList } = this.#parts;
+    const { options, swim, seedList } = this.#parts;
+    const { id, cluster, clock, discovery, publicAddress } = options;
     // One that has not come again in the second half of the wait is not what it was for.
     const refusal = this.#refusal;
     if (refusal && clock.monotonicMs() - refusal.atMs < waitedMs / 2) return refusal.error;
@@ -105,10 +107,12 @@ export class Comeback {
         `after ${waitedMs} ms no leader of the cluster ${cluster} has taken ${id} into its group`);
     }
     const last = this.#failure === undefined ? '' : `; last: ${textOf(this.#failure)}`;
+    const asked = discovery.name === NO_SEEDS ? 'it has no seeds' : `asked: ${seedList.account}`;
     const what = swim.activeCount > 1
       ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join${last}`
       : `no other member of the cluster ${cluster} has answered within ${waitedMs} ms; ` +
-        `asked: ${seedList.account}${last}`;
+        `${asked}${last}; the storage of ${id} belongs to that cluster, so it founds none, ` +
+        'and waits for the members that ran last';
     return new DistributionError('DISTRIBUTION_NO_QUORUM', what + publicHint(publicAddress));
   }
 }

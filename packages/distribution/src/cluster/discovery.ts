@@ -16,7 +16,9 @@ export interface Discovery {
 /** Addresses that one answer may have; the rest is not used. */
 export const SEEDS_MAX = 64;
 
-const NO_SEEDS = 'nobody: give this node seeds, or have it found the cluster if there is none yet';
+/** The name of an empty list, with advice for a node that has no cluster. */
+export const NO_SEEDS =
+  'nobody: give this node seeds, or have it found the cluster if there is none yet';
 
 /**
  * A fixed list. Each address is that of one node: of a name that several have, one is asked.

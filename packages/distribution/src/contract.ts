@@ -174,5 +174,24 @@ export interface Consensus {
   stop(): Promise<void>;
 }
 
+/** An index of a shared log, as one topic sees it. */
+export interface TopicEntry {
+  readonly index: number;
+  /** Undefined where another has proposed. */
+  readonly command: Uint8Array | undefined;
+}
+
+/**
+ * One subsystem's part of a shared log. Indices are those of that log, `status().committedIndex`
+ * too: `committed` has gaps where others have proposed, and may never reach it.
+ *
+ * TOPIC-1: `entries(from)` is `committed(from)` without gaps. A reader of it that has reached the
+ *   `committedIndex` of after a `read` has every command that was committed before that `read`.
+ */
+export interface Topic extends Consensus {
+  /** @throws DistributionError DISTRIBUTION_COMPACTED as `committed`, also for others' commands */
+  entries(from: number): AsyncIterable<TopicEntry>;
+}
+
 export { DistributionError } from './errors.js';
 export type { DistributionErrorCode } from './errors.js';

@@ -56,5 +56,5 @@ export { single } from './single/single.js';
 export { MAX_GPUS_PER_NODE } from './contract.js';
 export type {
   ClusterNode, ClusterOperation, Committed, Consensus, ConsensusStatus, FailureDetector, GpuInfo,
-  Lease, LoadProbe, MemberChange, NodeLoad,
+  Lease, LoadProbe, MemberChange, NodeLoad, Topic, TopicEntry,
 } from './contract.js';

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
-import type { Consensus, Lease } from '../contract.js';
+import type { Consensus, Lease, Topic } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { single } from '../single/single.js';
 import { ConsensusFacade } from './consensus-facade.js';
@@ -61,7 +61,7 @@ it.for([
   ['outage', 'grant'], ['outage', 'abort'], ['outage', 'stop'], ['abort'], ['stop'],
 ] as const)('LEASE-CLAIMS-1: nothing stays of a claim without a caller (%#)', async (events) => {
   const inner = single({ id: 'a', leaseWaitersMax: 1 });
-  const facade = topic(inner, 't') as ConsensusFacade;
+  const facade = topic(inner, 't') as Topic & ConsensusFacade;
   const held = await inner.lease('t:trainer');
   const wait = new AbortController();
   void facade.lease('trainer', wait.signal).catch(() => undefined);

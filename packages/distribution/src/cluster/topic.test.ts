@@ -1,8 +1,19 @@
 import { describe, expect, it } from 'vitest';
+import type { Topic, TopicEntry } from '../contract.js';
+import { ClusterMachines } from '../fixtures/cluster-machines.js';
 import { single } from '../single/single.js';
 import { topic } from './topic.js';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+
+async function entriesOf(own: Topic, from: number, to: number): Promise<TopicEntry[]> {
+  const seen: TopicEntry[] = [];
+  for await (const entry of own.entries(from)) {
+    seen.push(entry);
+    if (entry.index >= to) break;
+  }
+  return seen;
+}
 
 describe('topics of one log', () => {
   it('see their own commands, at the indices of the log', async () => {
@@ -36,6 +47,32 @@ describe('topics of one log', () => {
     // What came for nobody was given back.
     await (await topic(shared, 'names').lease('keeper')).release();
     await shared.stop();
+  });
+});
+
+describe('TOPIC-1: a reader of entries', () => {
+  it('is current after a read on any node, though others have proposed last', async () => {
+    const machines = new ClusterMachines();
+    const a = await machines.pass(machines.join('a', { bootstrap: true }));
+    const index = await machines.pass(topic(a.consensus, 'kv').propose(bytes('set')));
+    const kv = topic((await machines.pass(machines.join('b'))).consensus, 'kv');
+    await machines.pass(kv.read());
+    const { committedIndex } = kv.status();
+    const seen = await machines.pass(entriesOf(kv, 1, committedIndex));
+    expect(committedIndex).toBeGreaterThan(index);
+    expect(seen.map((entry) => entry.index)).toEqual(seen.map((_, n) => n + 1));
+    expect(seen.filter(({ command }) => command)).toEqual([{ index, command: bytes('set') }]);
+  });
+
+  it('resumes where it was, but not before what the shared log retains', async () => {
+    const shared = single({ id: 'a', retainedMax: 2 });
+    const kv = topic(topic(shared, 'outer'), 'kv');
+    await kv.propose(bytes('first'));
+    for (let n = 0; n < 4; n += 1) await topic(shared, 'jobs').propose(bytes('job'));
+    await kv.propose(new Uint8Array());
+    expect(await entriesOf(kv, 5, 6))
+      .toEqual([{ index: 5, command: undefined }, { index: 6, command: new Uint8Array() }]);
+    await expect(entriesOf(kv, 2, 6)).rejects.toMatchObject({ code: 'DISTRIBUTION_COMPACTED' });
   });
 });
 

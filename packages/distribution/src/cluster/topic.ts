@@ -3,7 +3,7 @@
  * without belongs to whoever has the whole log for itself, as a training run with `single()`.
  */
 import assert from 'node:assert/strict';
-import type { Committed, Consensus, Lease } from '../contract.js';
+import type { Committed, Consensus, Lease, Topic, TopicEntry } from '../contract.js';
 import { requireCommand, requireLeaseName } from '../options.js';
 import { ConsensusFacade } from './consensus-facade.js';
 
@@ -28,13 +28,13 @@ export function untagged(name: string, command: Uint8Array): Uint8Array | undefi
   return command.slice(end);
 }
 
-class Topic extends ConsensusFacade {
+class TopicFacade extends ConsensusFacade implements Topic {
   readonly #topic: string;
   /** The last of each name, until it is released. */
   readonly #leases = new Map<string, Lease>();
 
   constructor(consensus: Consensus, name: string) {
-    const outer = consensus instanceof Topic ? consensus : undefined;
+    const outer = consensus instanceof TopicFacade ? consensus : undefined;
     super(consensus, outer && ((from) => outer.#withoutGaps(from)));
     this.#topic = name;
   }
@@ -51,10 +51,15 @@ class Topic extends ConsensusFacade {
     }
   }
 
+  async *entries(from: number): AsyncGenerator<TopicEntry, void> {
+    for await (const { index, command } of super.committed(from))
+      yield { index, command: untagged(this.#topic, command) };
+  }
+
   /** For a topic within this one. The commands of others are empty, and so of no topic. */
   async *#withoutGaps(from: number): AsyncGenerator<Committed, void> {
-    for await (const { index, command } of super.committed(from))
-      yield { index, command: untagged(this.#topic, command) ?? new Uint8Array() };
+    for await (const { index, command } of this.entries(from))
+      yield { index, command: command ?? new Uint8Array() };
   }
 
   /** Each topic has lease names of its own. */
@@ -90,7 +95,7 @@ class Topic extends ConsensusFacade {
  * leases only. Its name and a colon count among the 1,024 characters of a lease's name.
  * @param name 1 to 64 letters, digits and `_./-`; `cluster` is that of the members
  */
-export function topic(consensus: Consensus, name: string): Consensus {
+export function topic(consensus: Consensus, name: string): Topic {
   assert.match(name, NAME, 'a topic has a name of 1 to 64 letters, digits and _./-');
-  return new Topic(consensus, name);
+  return new TopicFacade(consensus, name);
 }

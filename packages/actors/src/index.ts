@@ -6,7 +6,7 @@ export {
 
 // Systems and supervision
 export { createActorSystem } from './system.js';
-export type { ActorSystemComponents } from './system.js';
+export type { ActorSystemComponents } from './system-components.js';
 export { scheduler } from './scheduler.js';
 export { cluster } from './cluster.js';
 export { pinning } from './pinning.js';

@@ -1,7 +1,6 @@
 /** The actor system, as the main thread holds it: a client with its own inbox (ACTORS-T1). */
 import { nodeRuntime } from '@ganglion/runtime';
 import type { Runtime, Thread } from '@ganglion/runtime/contract';
-import { clusters } from './cluster.js';
 import { controlDataOf, sizesOf } from './control-data.js';
 import type {
   AnyBehaviour, ExitRequest, SingletonArguments, SpawnArguments, SpawnOptions,
@@ -18,47 +17,29 @@ import { inspectActor, inspectTree, systemStats, unsupervisedActors } from './in
 import { SystemBlock } from './layouts.js';
 import { SystemMemory } from './memory.js';
 import { resolveActorSystemOptions } from './options.js';
-import { pinnings } from './pinning.js';
 import { MAIN_THREAD } from './phases.js';
-import type { FromControl, OutsideNames, ToControl } from './protocol.js';
+import type { FromControl, ToControl } from './protocol.js';
 import type { WhenRegisteredOptions } from './contract/names.js';
-import type { ActorScheduler } from './contract/scheduling.js';
 import type { ActorRef } from './contract/ref.js';
-import type { ActorCluster } from './contract/cluster.js';
-import type { ActorPinning } from './contract/pinning.js';
-import type { ActorTracer } from './contract/tracing.js';
 import { ClusterCalls } from './remote/cluster-calls.js';
 import { KnownNodes } from './remote/known-nodes.js';
 import type { KnownNode } from './remote/known-nodes.js';
 import { requestActor, requestSpawn } from './remote/request.js';
 import { drainInbox, settleInDoubt } from './reply.js';
-import { schedulers } from './scheduler.js';
 import { isHost, shardedOn } from './sharded.js';
 import { Sleeper } from './sleeper.js';
 import type { KeyedBehaviour, Sharded, ShardedOptions } from './contract/sharding.js';
 import type { SupervisorSpec } from './contract/supervision.js';
 import type { SingletonTree, SupervisionTree } from './contract/tree.js';
+import { outsideNames } from './system-components.js';
+import type { ActorSystemComponents } from './system-components.js';
 import { isWorkerThread } from './thread-kind.js';
 import type { ActorThread } from './thread.js';
 import { threadFor, TracedThread } from './traced-thread.js';
-import { tracers } from './tracer.js';
 import { Trees } from './tree/trees.js';
 import { workerKills } from './worker-kills.js';
 import { exit, requireRef } from './worker/relating.js';
 import { isForOtherNode, placementOf } from './worker-threads.js';
-
-/** What a system is composed of. */
-export interface ActorSystemComponents {
-  readonly runtime?: Runtime;
-  /** Decides which runnable actor of a worker runs next. @default the built-in run queue */
-  readonly scheduler?: ActorScheduler;
-  /** Binds each worker to a CPU. @default none: the system chooses, and may change its mind */
-  readonly pinning?: ActorPinning;
-  /** Told what happens, on each thread. @default none */
-  readonly tracer?: ActorTracer;
-  /** Makes the system a node of a cluster. @default none: it is alone */
-  readonly cluster?: ActorCluster;
-}
 
 /**
  * Reserves the memory, starts the control thread and the workers.
@@ -88,20 +69,6 @@ export async function createActorSystem(
   });
   workerKills.set(system, (worker) => system.killWorker(worker));
   return system;
-}
-
-/** @throws ActorsError for what is no such component */
-function outsideNames(given: ActorSystemComponents): OutsideNames {
-  const { runtime: _, pinning, scheduler, tracer, cluster, ...others } = given;
-  const [other] = Object.keys(others);
-  if (other !== undefined)
-    throw new ActorsError('ACTORS_OPTION_INVALID', `an actor system has no component ${other}`);
-  return {
-    cluster: clusters.nameOf(cluster),
-    pinning: pinnings.nameOf(pinning),
-    scheduler: schedulers.nameOf(scheduler),
-    tracer: tracers.nameOf(tracer),
-  };
 }
 
 class MainSystem implements ActorSystem {

@@ -1,5 +1,6 @@
 /** `ganglion node`, as three people start it on one machine. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { inRoot } from '../bootstrap/paths.mjs';
 import { makeFolder } from './command.mjs';
@@ -144,6 +145,29 @@ test('a node whose script leaves the cluster ends with status 0', LONG, async ()
   writeFileSync(place.path('job.mjs'), 'export const start = (system) => system.leave();');
   const { ended } = launch('a', 'tcp://127.0.0.1:0', place.path('job.mjs'), '--found');
   expect(await ended).toMatchObject({ status: 0, stderr: '' });
+});
+
+/** A founder whose script has these lines in its `start`. */
+function scripted(lines) {
+  place = makeFolder();
+  writeFileSync(place.path('job.mjs'), `
+    import { setTimeout as sleep } from 'node:timers/promises';
+    import { Guestbook } from '${pathToFileURL(GUESTBOOK)}';
+    export async function start(system, id, signal) { ${lines} }`);
+  return launch('a', 'tcp://127.0.0.1:0', place.path('job.mjs'), '--found');
+}
+
+test.each([
+  ['in its start', 'await system.leave(); await sleep(1500); console.log("done");'],
+  ['later', 'sleep(1).then(() => system.stop()).then(() => sleep(1, "done")).then(console.log);'],
+])('a timer does not keep a node that its script ends %s', LONG, async (_, lines) => {
+  expect(await scripted(`setInterval(() => {}, 1000); ${lines}`).ended)
+    .toMatchObject({ status: 0, stdout: expect.stringMatching(/\ndone\n$/), stderr: '' });
+});
+
+test('a script that fails after it has stopped its node fails the command', LONG, async () => {
+  expect(await scripted('await system.stop(); throw new Error("no report");').ended)
+    .toMatchObject({ status: 1, stdout: expect.stringContaining('stopped    no report\n') });
 });
 
 test('ACTORS-T1: a busy main thread and a computing worker delay no heartbeat', LONG, async () => {

@@ -75,6 +75,7 @@ class MainSystem implements ActorSystem {
   readonly options: ResolvedActorSystemOptions;
   readonly reserved: readonly Reservation[];
   readonly started: Promise<void>;
+  readonly stopping: Promise<void>;
   readonly #thread: ActorThread;
   readonly #control: Thread;
   readonly #sleeper: Sleeper;
@@ -86,6 +87,7 @@ class MainSystem implements ActorSystem {
   #stopped: Promise<void> | undefined;
   #onReady:
     { readonly resolve: () => void; readonly reject: (error: ActorsError) => void } | undefined;
+  #onStopping: (() => void) | undefined;
   #onStopped: (() => void) | undefined;
   /** Of the calls of `leave` that wait, which one request serves. */
   readonly #onLeft: ((error: ActorsError | undefined) => void)[] = [];
@@ -128,6 +130,9 @@ class MainSystem implements ActorSystem {
     );
     this.started = new Promise((resolve, reject) => {
       this.#onReady = { resolve, reject };
+    });
+    this.stopping = new Promise((resolve) => {
+      this.#onStopping = resolve;
     });
     void this.#pump();
   }
@@ -264,6 +269,7 @@ class MainSystem implements ActorSystem {
   async #stop(): Promise<void> {
     if (this.#state === 'running') {
       this.#state = 'stopping';
+      this.#onStopping?.();
       const { words, memory } = this.#thread;
       Atomics.store(words, memory.region.plan.sections.system.word + SystemBlock.word.stopping, 1);
       await new Promise<void>((resolve) => {
@@ -281,6 +287,7 @@ class MainSystem implements ActorSystem {
   #end(text: string): void {
     if (this.#state === 'stopped') return;
     this.#state = 'stopped';
+    this.#onStopping?.();
     // The port may be heard before the wake-up for replies that came earlier.
     drainInbox(this.#thread);
     endEverybody(this.#thread.memory);

@@ -186,6 +186,8 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
   readonly options: ResolvedActorSystemOptions;
   /** What was reserved at start, by section. */
   readonly reserved: readonly Reservation[];
+  /** Resolves when the system begins to stop, whoever has asked for it, or when it fails. */
+  readonly stopping: Promise<void>;
   /** Starts an actor that nobody supervises. @throws ActorsError */
   spawn<B extends AnyBehaviour>(behaviour: B, ...args: SpawnArguments<B>): ActorRef<B>;
   /**

@@ -1,4 +1,5 @@
 /** Runs a node with a person watching: what `ganglion node` does. */
+import { once } from 'node:events';
 import { pathToFileURL } from 'node:url';
 
 import { describeEvent } from '@ganglion/actors';
@@ -15,6 +16,9 @@ import type { Terminal } from './terminal.js';
 
 /** CLUSTER-C5. */
 const TOO_FEW = 'it takes three nodes to survive the loss of any one';
+
+/** For what a script does after it has stopped its node, outside of its `start`. */
+const LINGER_MS = 3_000;
 
 /** What a node's script exports. */
 type Start = (system: ActorSystem, id: string) => unknown;
@@ -64,9 +68,11 @@ function interrupted(signal: AbortSignal): Promise<void> {
   });
 }
 
-/** A system that runs keeps the process: this resolves only if the script has stopped it. */
-function idle(): Promise<'idle'> {
-  return new Promise((resolve) => void process.once('beforeExit', () => resolve('idle')));
+/** Resolves when the process has nothing left to do, or `LINGER_MS` after `work` at the latest. */
+function idle(work: Promise<unknown>): Promise<unknown> {
+  // The timer of that signal does not keep the process.
+  const limit = work.then(() => once(AbortSignal.timeout(LINGER_MS), 'abort'));
+  return Promise.race([once(process, 'beforeExit'), limit]);
 }
 
 /**
@@ -93,13 +99,19 @@ export async function runNode(
   if (seeds.length > 0) terminal.labelled('joining', `cluster ${cluster} at ${seeds.join(', ')}`);
   const system = await createNode({ ...options, system: { ...options.system, onEvent } })
     .catch((error: unknown) => Promise.reject(refusalOf(error)));
-  const stop = Promise.race([interrupted(end.signal), idle()]);
+  const interrupt = interrupted(end.signal);
+  const stop = Promise.race([interrupt, system.stopping.then(() => 'stopping' as const)]);
   terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
   if (system.nodes().length < 2) terminal.labelled('cluster', TOO_FEW, 'yellow');
   try {
-    await Promise.race([start?.(system, id), stop]);
-    if (await stop === 'idle') return;
+    const started = start?.(system, id);
+    await Promise.race([started, stop]);
+    const cause = await stop;
     end.signal.throwIfAborted();
+    if (cause === 'stopping') {
+      await Promise.race([idle(Promise.all([started, system.stop()])), interrupt]);
+      return;
+    }
     await system.leave();
     terminal.labelled('left', `node ${id} has left the cluster`);
   } catch (error) {

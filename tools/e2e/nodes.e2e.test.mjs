@@ -170,6 +170,29 @@ test('a script that fails after it has stopped its node fails the command', LONG
     .toMatchObject({ status: 1, stdout: expect.stringContaining('stopped    no report\n') });
 });
 
+test.each([
+  ['is told first', `
+    signal.onabort = () => console.log('told', system.spawn(Guestbook) !== undefined);
+    void sleep(60_000, 0, { signal });`, 0, 'told true\n'],
+  ['goes on asking', `
+    const book = system.singleton('book', Guestbook);
+    await book.ask.sign(id);
+    system.stopping.then(() => system.stop()).then(() => book.ask.sign(id));
+    system.stopping.then(() => setInterval(() => system.spawn(Guestbook), 1));`, 0, ''],
+  ['fails then', 'signal.onabort = () => { throw new Error("no flush"); };', 1, 'no flush\n'],
+])('a node leaves in order whose script %s', LONG, async (_, lines, status, said) => {
+  const node = scripted(`${lines} console.log('runs');`);
+  await node.waitForOutput('stdout', 'runs\n');
+  node.child.kill('SIGTERM');
+  const stdout = expect.stringContaining(`${said}left       node a has left the cluster\n`);
+  expect(await node.ended).toMatchObject({ status, stdout, stderr: '' });
+});
+
+test('a script that waits for its signal may stop its node', LONG, async () => {
+  const node = scripted('void system.stop(); await sleep(60_000, 0, { signal });');
+  expect(await node.ended).toMatchObject({ status: 0, stderr: '' });
+});
+
 test('ACTORS-T1: a busy main thread and a computing worker delay no heartbeat', LONG, async () => {
   place = makeFolder();
   const [first, second] = await freeAddresses(2);

@@ -20,7 +20,7 @@ ${FLAGS_HELP}
 ganglion node [script.js] --id ID [options]
 
 Runs a node of a cluster until Ctrl-C. The script exports what it does, such as
-  export function start(system, id) { system.spawn(...) }
+  export function start(system, id, signal) { system.spawn(...) }
 
 ${NODE_HELP}
 `;

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { pathToFileURL } from 'node:url';
 
-import { describeEvent } from '@ganglion/actors';
+import { ActorsError, describeEvent } from '@ganglion/actors';
 import type { ActorSystem, SystemEvent } from '@ganglion/actors';
 import { nodeClock } from '@ganglion/runtime';
 
@@ -20,8 +20,11 @@ const TOO_FEW = 'it takes three nodes to survive the loss of any one';
 /** For what a script does after it has stopped its node, outside of its `start`. */
 const LINGER_MS = 3_000;
 
-/** What a node's script exports. */
-type Start = (system: ActorSystem, id: string) => unknown;
+/** What calls fail with because their node ends. */
+const OVER: ReadonlySet<string> = new Set(['ACTORS_EXITED', 'ACTORS_SYSTEM_STOPPED']);
+
+/** What a node's script exports. The signal is aborted when the node is about to end. */
+type Start = (system: ActorSystem, id: string, signal: AbortSignal) => unknown;
 
 /** These two errors quote the source, which may be the secret's file without its flag. */
 function failureOf(script: string, cause: unknown): string {
@@ -75,6 +78,28 @@ function idle(work: Promise<unknown>): Promise<unknown> {
   return Promise.race([once(process, 'beforeExit'), limit]);
 }
 
+function isAbort(error: unknown): boolean {
+  return error instanceof Error && error.name === 'AbortError';
+}
+
+/**
+ * Aborted when the node is about to end. From then on nothing that the script throws ends the
+ * process, or the others would have to find the node silent. The first error that the end does not
+ * explain is told, and fails the command.
+ */
+function windingUp(terminal: Terminal): AbortController {
+  const ending = new AbortController();
+  let hasFailed = false;
+  ending.signal.addEventListener('abort', () => process.on('uncaughtException', (error) => {
+    const isOfEnd = isAbort(error) || (error instanceof ActorsError && OVER.has(error.code));
+    if (isOfEnd || hasFailed) return;
+    hasFailed = true;
+    terminal.labelled('script', textOf(error), 'yellow');
+    process.exitCode = ExitStatus.failed;
+  }));
+  return ending;
+}
+
 /**
  * Starts a node and keeps it until its script stops it, or until it is interrupted; then it leaves
  * the cluster, or, if nobody can decide that, ends without.
@@ -103,10 +128,14 @@ export async function runNode(
   const stop = Promise.race([interrupt, system.stopping.then(() => 'stopping' as const)]);
   terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
   if (system.nodes().length < 2) terminal.labelled('cluster', TOO_FEW, 'yellow');
+  const ending = windingUp(terminal);
   try {
-    const started = start?.(system, id);
+    const started = Promise.resolve(start?.(system, id, ending.signal)).catch((error: unknown) => {
+      if (!ending.signal.aborted || !isAbort(error)) throw error;
+    });
     await Promise.race([started, stop]);
     const cause = await stop;
+    ending.abort();
     end.signal.throwIfAborted();
     if (cause === 'stopping') {
       await Promise.race([idle(Promise.all([started, system.stop()])), interrupt]);
@@ -118,6 +147,7 @@ export async function runNode(
     terminal.labelled('stopped', textOf(error), 'yellow');
     process.exitCode = ExitStatus.failed;
   } finally {
+    ending.abort();
     await system.stop();
   }
 }

@@ -180,6 +180,10 @@ test.each([
     system.stopping.then(() => system.stop()).then(() => book.ask.sign(id));
     system.stopping.then(() => setInterval(() => system.spawn(Guestbook), 1));`, 0, ''],
   ['fails then', 'signal.onabort = () => { throw new Error("no flush"); };', 1, 'no flush\n'],
+  ['fails then in its start', `
+    console.log('runs');
+    await new Promise((resolve) => { signal.onabort = resolve; });
+    throw new Error('no flush');`, 1, 'no flush\n'],
 ])('a node leaves in order whose script %s', LONG, async (_, lines, status, said) => {
   const node = scripted(`${lines} console.log('runs');`);
   await node.waitForOutput('stdout', 'runs\n');

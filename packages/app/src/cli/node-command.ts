@@ -141,6 +141,7 @@ export async function runNode(
       await Promise.race([idle(Promise.all([started, system.stop()])), interrupt]);
       return;
     }
+    void started.then(); // nobody awaits it any more, so its error is an uncaught one
     await system.leave();
     terminal.labelled('left', `node ${id} has left the cluster`);
   } catch (error) {

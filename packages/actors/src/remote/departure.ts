@@ -4,11 +4,13 @@ import type { ClusterSeat } from '../contract/cluster.js';
 import { MessageSlot } from '../layouts.js';
 import { CONTROL_THREAD } from '../phases.js';
 import { refuseRequest } from '../reply.js';
+import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { ClusterActors } from './cluster-actors.js';
 import { drain, drainReturns } from './drain.js';
 import type { HandOns } from './hand-ons.js';
 import type { IncomingMail } from './incoming.js';
+import type { Letters } from './letters.js';
 import type { OutgoingMail } from './outgoing.js';
 import type { Peers } from './peers.js';
 import type { ReadyBlocks } from './ready-blocks.js';
@@ -26,6 +28,7 @@ export interface DepartureParts {
   readonly outgoing: OutgoingMail;
   readonly incoming: IncomingMail;
   readonly reception: Reception;
+  readonly letters: Letters;
   readonly handOns: HandOns;
   readonly clusterActors: ClusterActors;
 }
@@ -47,7 +50,7 @@ export class Departure {
     // The first before the second: a worker may return the last mail in between.
     const hasMail = (): boolean => clusterActors.once.hasLastMail || this.#hasMail() ||
       outgoing.held.awaitsActor || standIns.awaitWithMail || handOns.areOpen ||
-      incoming.waitsFor(({ low }) => standIns.at(indexOfId(low))?.peer.state === 'alive');
+      incoming.waitsFor((own) => this.#isPassedOn(own));
     return clusterActors.leave(async () => {
       await drain(thread, peers, hasMail, () => clusterActors.isStopping);
       await seat.leave();
@@ -67,8 +70,14 @@ export class Departure {
 
   /** True while some waits here that is to be sent or returned to another node. */
   #hasMail(): boolean {
-    const { ready, outgoing, incoming, reception } = this.#parts;
-    return ready.waits || outgoing.hasMail || incoming.hasDead || reception.isBusy;
+    const { ready, outgoing, incoming, reception, letters } = this.#parts;
+    return ready.waits || outgoing.hasMail || incoming.hasDead || reception.isBusy ||
+      letters.waiting.waitsFor((sender) => this.#isPassedOn(sender));
+  }
+
+  /** True if mail for a block goes on to a node that answers. */
+  #isPassedOn({ low }: IdWords): boolean {
+    return this.#parts.standIns.at(indexOfId(low))?.peer.state === 'alive';
   }
 
   /** A stop waits for no actor, and other nodes may have sent through its stand-in (DRAIN-3). */

@@ -12,6 +12,7 @@ import { ActorThread } from '../thread.js';
 import { encodeFrame, FrameKind } from './frame.js';
 import { UNDONE_BYTES } from './reception.js';
 import { RemoteAsks } from './remote-asks.js';
+import { AHEAD_MAX } from './waiting-letters.js';
 
 const [GET, NOTE] = [1, 2];
 const idOf = (actor: ActorRef) => ({ low: (actor as ActorRefObject).low, high: 1 << 16 });
@@ -186,6 +187,30 @@ test('RECEPTION-4: what a link gives back before or as it closes is all undone',
   await pass(100);
   lastOfAll.mockRestore();
   expect(counted).toEqual([0, 20, 40]);
+});
+
+test('DRAIN-3: letters that wait for a sender of another node hold up a stop', async () => {
+  const { system, link, control, pass } = scene();
+  const passing = system.spawnOn('far', Total);
+  await pass(5);
+  link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+  const behaviour = link.last(FrameKind.behaviour);
+  link.receive(FrameKind.behaviour, behaviour);
+  link.receive(FrameKind.tell, {
+    ...idOf(passing), number: 1 + behaviour.number, fromLow: 9, fromHigh: far(9).high,
+    payload: new Uint8Array(4),
+  });
+  await pass(5);
+  const count = 10 * AHEAD_MAX;
+  const told = link.last(FrameKind.tell);
+  for (let n = 0; n < count; n++) link.receive(FrameKind.bounce, told);
+  let letters = 0;
+  link.close = async () => {
+    letters = link.sent.filter(({ kind }) => kind === FrameKind.letter).length;
+  };
+  control.post({ kind: 'stop' });
+  await pass(100);
+  expect(letters).toBe(count);
 });
 
 test.for(['left', 'removed'])('DRAIN-3: who is out (%s) waits for nothing', async (how) => {

@@ -12,7 +12,7 @@ import { systemStats } from '../inspect.js';
 import { reasonNumber } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { encodeFrame, FrameKind, HEAD_BYTES } from './frame.js';
-import { FLOOD_BYTES } from './incoming.js';
+import { FLOOD_BYTES } from './peer.js';
 
 test('what a full link refused goes out when it has room again', async () => {
   const node = near();
@@ -457,23 +457,21 @@ test('INCOMING-1: a node that sends on is told of the pause at each multiple', (
   expect(link.sent.map(({ kind }) => kind)).toEqual([FrameKind.pause, FrameKind.pause]);
 });
 
-test('INCOMING-6: a node is full that sends on and on, until its pause has arrived', () => {
+test('INCOMING-6: a node is full that sends on and on, until its first pause has arrived', () => {
   const { link, system } = near();
   const { low } = system.spawn(0, Total) as ActorRef as ActorRefObject;
-  const tell = (times: number, bytes: number): boolean | undefined => {
+  const tell = (times: number, bytes = FLOOD_BYTES / 8): boolean | undefined => {
     for (let n = 0; n < times; n++)
       link.receive(FrameKind.tell, { low, high: 1 << 16, payload: new Uint8Array(bytes) });
     return link.handler?.isFull?.('far');
   };
-  link.bufferedBytes = () => link.sent.length * HEAD_BYTES;
+  let arrived = 0;
+  link.bufferedBytes = () => (link.sent.length - arrived) * HEAD_BYTES;
   tell(256, 4);
-  const seen = [tell(7, FLOOD_BYTES / 8), tell(1, FLOOD_BYTES / 8)];
-  link.handler?.changed({ id: 'third', number: 3, state: 'alive' });
-  const small = encodeFrame(FrameKind.tell, { low, high: 1 << 16, payload: new Uint8Array(4) });
-  for (let n = 0; n < 1_024; n++) link.handler?.receive('third', small);
-  seen.push(link.handler?.isFull?.('third'));
-  link.bufferedBytes = () => 0;
-  expect([...seen, tell(0, 0)]).toEqual([false, true, false, false]);
+  expect([tell(8), tell(1)]).toEqual([false, true]);
+  // Later ones may be behind mail that this very node is not acknowledged.
+  arrived = 1;
+  expect([tell(0), tell(8), tell(1)]).toEqual([false, false, true]);
 });
 
 test('a further stand-in for an actor that has no room waits with the first', async () => {

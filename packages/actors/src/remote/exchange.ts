@@ -135,7 +135,8 @@ export class Exchange {
       watches, bonds, tethers, handOns, requests, clusterActors,
     }));
     this.#departure = new Departure({
-      thread, seat, peers, standIns, ready, outgoing, incoming, reception, handOns, clusterActors,
+      thread, seat, peers, standIns, ready, outgoing, incoming, handOns, clusterActors,
+      reception, letters,
     });
     for (const neighbour of seat.neighbours()) this.#changed(neighbour);
     seat.take({
@@ -147,7 +148,7 @@ export class Exchange {
       receive: (from, frames, attachment) => this.#receive(from, { frames, attachment }),
       returned: (to, frames, cause, attachment) =>
         this.#returned(to, { frames, attachment }, cause),
-      isFull: (from) => incoming.isFlooded(peers.get(from)),
+      isFull: (from) => peers.get(from)?.isFlooding === true,
       attachments,
     });
   }
@@ -196,7 +197,7 @@ export class Exchange {
     for (const parcel of this.#peers.takeLooped()) this.#receive(this.#peers.self.id, parcel);
     this.#losses.step();
     this.#reception.step();
-    if (this.#ready.thinOutLinks()) this.#answer();
+    if (this.#ready.thinOutLinks('answers')) this.#answer();
     this.#stalls.retry(this.#incoming);
     const shipping = { ship: () => this.#ship(), hasMail: () => mail.notices.hasReady };
     shipCorked(shipping, this.#parts.poller);

@@ -13,7 +13,7 @@
  * INCOMING-5: slots and heap come free as mail is handled; blocks may take that very mail. So a
  *   message whose references find none is refused, and a sender that finds none is not named.
  * INCOMING-6: a pause takes another connection than the mail, and may not get through. A node that
- *   has sent FLOOD_BYTES for one actor meanwhile is not told that its frames have arrived.
+ *   floods this one meanwhile (peer.ts) is not told that its frames have arrived.
  */
 import { idKey } from '../actor-id.js';
 import { deadlineAt } from '../asking.js';
@@ -47,8 +47,6 @@ const MESSAGE_MASK = 0xffff;
 const PAUSE = Object.freeze({ runs: 1_024, frames: 16_384, bytes: 2 ** 22 });
 /** So many small messages keep an actor busy until the node has heard of it. */
 const RESUME = Object.freeze({ runs: 256, frames: 8_192, bytes: 2 ** 20 });
-/** More than a pause that arrives lets through. */
-export const FLOOD_BYTES: number = 2 ** 25;
 const NOBODY: IdWords = Object.freeze({ low: 0, high: 0 });
 
 /** Messages that wait for room at one actor, all of one node. */
@@ -120,12 +118,6 @@ export class IncomingMail {
     return [...this.#queues.values()].some(({ own }) => suits(own));
   }
 
-  /** See INCOMING-6. */
-  isFlooded(peer: Peer | undefined): boolean {
-    if (!this.waits || peer?.isOwedPause !== true) return false;
-    return [...this.#queues.values()].some((one) => one.peer === peer && one.bytes > FLOOD_BYTES);
-  }
-
   /** From now on all mail goes back, and its nodes are told to keep the rest. */
   close(): void {
     this.#isClosed = true;
@@ -157,6 +149,7 @@ export class IncomingMail {
     queue.frames += frames;
     this.#count(own, frames);
     queue.bytes += reader.bytes;
+    peer.queuedBytes += reader.bytes;
     const pauses = multiplesOf(queue, PAUSE);
     if (pauses <= queue.pauses) return;
     queue.pauses = pauses;

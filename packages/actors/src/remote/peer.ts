@@ -11,6 +11,11 @@ import { Unlinks } from './unlinks.js';
 
 /** Bytes that wait for a node before its mail waits in the mailboxes here. */
 const BUFFERED_BYTES_MAX = 2 ** 24;
+/**
+ * A pause may wait behind BUFFERED_BYTES_MAX, while as much comes the other way. Were that a flood,
+ * two nodes that pause each other would each keep back what the other waits for.
+ */
+export const FLOOD_BYTES: number = 2 * BUFFERED_BYTES_MAX;
 
 /** A block of this system that stands for an actor of another node. */
 export interface StandIn extends IdWords {
@@ -66,6 +71,8 @@ export class Peer implements PackTarget {
   deputy: IdWords | undefined;
   /** Bytes of all parcels so far. */
   givenBytes = 0;
+  /** Bytes of its mail so far that had to wait here for room. */
+  queuedBytes = 0;
   readonly #seat: PeerParts['seat'];
   readonly #pack: Pack;
   readonly #timers: PeerParts['timers'];
@@ -74,8 +81,8 @@ export class Peer implements PackTarget {
   #waiting: Parcel[] = [];
   /** When so many of `givenBytes` have arrived, so has all mail that was returned to it. */
   #returnedBytes = 0;
-  /** The same of the last pause. */
-  #pausedBytes = 0;
+  /** The same of the oldest pause that may not have arrived, and `queuedBytes` at its time. */
+  #pause = { givenBytes: 0, queuedBytes: 0 };
 
   constructor({ seat, pack, timers, onFull }: PeerParts, { id, number, state }: Neighbour) {
     this.#seat = seat;
@@ -123,7 +130,8 @@ export class Peer implements PackTarget {
     if (this.state === 'gone') return; // LOSS-1; no mail comes this far, and so no attachment
     this.#pack.add(this, kind, fields, attachment);
     if (kind === FrameKind.letter || kind === FrameKind.bounce) this.#returnedBytes = this.#mark();
-    else if (kind === FrameKind.pause) this.#pausedBytes = this.#mark();
+    else if (kind === FrameKind.pause && this.arrivedBytes >= this.#pause.givenBytes)
+      this.#pause = { givenBytes: this.#mark(), queuedBytes: this.queuedBytes };
   }
 
   /** A pack that is open has the last frame, and arrives whole or not at all. */
@@ -173,9 +181,10 @@ export class Peer implements PackTarget {
     return this.arrivedBytes < this.#returnedBytes;
   }
 
-  /** The same of the last pause that it was sent. */
-  get isOwedPause(): boolean {
-    return this.arrivedBytes < this.#pausedBytes;
+  /** True while a pause is not known to have arrived, and FLOOD_BYTES have come since. */
+  get isFlooding(): boolean {
+    const { givenBytes, queuedBytes } = this.#pause;
+    return this.queuedBytes - queuedBytes > FLOOD_BYTES && this.arrivedBytes < givenBytes;
   }
 
   /** Of `givenBytes`, the first so many have arrived or come back. */

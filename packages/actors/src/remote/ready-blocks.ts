@@ -31,9 +31,10 @@ export class ReadyBlocks {
   readonly #waiting = new Set<number>();
   /** Those of them that are stand-ins whose relations have changed. */
   readonly #related = new Set<number>();
-  /** Since those are more than LINKS_MAX: how many they were at most, and the looks at them. */
-  #relatedMost = 0;
-  #relatedLooks = 0;
+  /** Looks of `thinOutLinks` so far. */
+  #thinned = 0;
+  /** Of what waits for them: `thinned` when it began to, and how many were `related` at most. */
+  readonly #behind = { answers: { since: 0, most: 0 }, ends: { since: 0, most: 0 } };
 
   constructor(thread: ActorThread, standIns: StandIns, look: (index: number) => void) {
     this.#thread = thread;
@@ -65,14 +66,18 @@ export class ReadyBlocks {
     for (const index of this.#related) this.#lookAt(index);
   }
 
-  /** See READY-4. True if an answer or an end may be told now; else it has told some links. */
-  thinOutLinks(): boolean {
+  /** See READY-4. True if those may be told now; else it has told some links. */
+  thinOutLinks(before: 'answers' | 'ends'): boolean {
     this.#take();
     const { size } = this.#related;
-    if (size <= LINKS_MAX) this.#relatedMost = this.#relatedLooks = 0;
-    else this.#relatedMost = Math.max(this.#relatedMost, size);
-    if (this.#relatedLooks >= 2 * this.#relatedMost) return true;
-    this.#relatedLooks += LINKS_MAX;
+    const wait = this.#behind[before];
+    if (wait.most === 0) wait.since = this.#thinned;
+    wait.most = Math.max(wait.most, size);
+    if (size <= LINKS_MAX || this.#thinned - wait.since >= 2 * wait.most) {
+      wait.most = 0;
+      return true;
+    }
+    this.#thinned += LINKS_MAX;
     this.#lookAtFirst(LINKS_MAX, this.#related);
     return false;
   }

@@ -97,3 +97,18 @@ test('READY-4: an answer does not wait for ever, though links change without end
   while (!stepControl(here).includes(FrameKind.reply) && ++steps < 20);
   expect(steps).toBe((2 * COUNT) / LINKS_MAX);
 });
+
+test('READY-4: nor if in each step it finds many links, and an end then finds few', async () => {
+  const here = await scene();
+  const { system, link, own } = here;
+  others = others.slice(0, LINKS_MAX + LOOKS_MAX / 2);
+  let steps = 0;
+  do {
+    const mortal = system.spawn(0, Total);
+    link.receive(FrameKind.watch, own(mortal));
+    system.exit(mortal, 'killed');
+    system.step(0);
+    here.askFromFar(steps % 2 === 0 ? LINK : UNLINK);
+  } while (!stepControl(here).includes(FrameKind.reply) && ++steps < 20);
+  expect(steps).toBe(3);
+});

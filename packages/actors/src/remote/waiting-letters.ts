@@ -60,6 +60,11 @@ export class WaitingLetters {
     return this.#lines.size > 0;
   }
 
+  /** True while some wait for such a sender. */
+  waitsFor(suits: (sender: IdWords) => boolean): boolean {
+    return [...this.#lines.values()].some(({ sender }) => suits(sender));
+  }
+
   /** Posts a letter, now or later. @throws what `post` throws now */
   offer(node: string, sender: IdWords, frame: Frame, post: Post): void {
     const key = idKey(sender.low, sender.high);

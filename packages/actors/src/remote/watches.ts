@@ -92,7 +92,7 @@ export class Watches {
   look(index: number): boolean {
     const peer = this.#peers.get(index);
     if (peer === undefined) return false;
-    if (this.#ready.thinOutLinks()) this.#tellNews(peer);
+    if (this.#ready.thinOutLinks('ends')) this.#tellNews(peer);
     else this.#ready.postpone(index);
     return true;
   }

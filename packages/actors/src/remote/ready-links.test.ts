@@ -71,7 +71,17 @@ test('READY-4: an answer waits for the links before it, which take several steps
   expect(longest(steps)).toBeLessThanOrEqual(LINKS_MAX + LOOKS_MAX + 1);
 });
 
-test('READY-4: so does an end', async () => {
+test('READY-4: each burst is told in parts, however many came before', async () => {
+  const here = await scene();
+  for (const detail of [LINK, UNLINK, LINK, UNLINK]) {
+    here.askFromFar(detail);
+    const steps = stepsOf(here);
+    expect(steps.flat().at(-1)).toBe(FrameKind.reply);
+    expect(longest(steps)).toBeLessThanOrEqual(LINKS_MAX + LOOKS_MAX + 1);
+  }
+});
+
+test('READY-4: an end waits for them too', async () => {
   const here = await scene();
   const { system, link, linker, own } = here;
   const earlier = system.spawn(0, Total);

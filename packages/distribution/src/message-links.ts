@@ -59,14 +59,11 @@ export class MessageLinks<Message> {
   async listen(address: string): Promise<void> {
     this.#listener = await this.#parts.transport.listen(address, (connection) => {
       this.#accepted.add(connection);
-      let isMalformed = false;
       const handler: ServiceHandler = {
-        get isMalformed() {
-          return isMalformed;
-        },
+        isMalformed: false,
         onFrame: (frame) => {
-          if (isMalformed || this.#take(frame)) return;
-          isMalformed = true;
+          if (handler.isMalformed === true || this.#take(frame)) return;
+          handler.isMalformed = true;
           connection.close();
         },
         onClose: () => {

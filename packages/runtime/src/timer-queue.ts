@@ -50,7 +50,7 @@ export class TimerQueue {
     }
     const entry: Entry = { dueMs, fire, sequence: this.#sequence++, slot: this.#heap.length };
     this.#heap.push(entry);
-    this.#rise(entry);
+    this.#place(entry, this.#rise(entry, entry.slot));
     return entry;
   }
 
@@ -62,9 +62,7 @@ export class TimerQueue {
     entry.slot = -1;
     const last = this.#heap.pop();
     if (last === undefined || last === entry) return;
-    this.#place(last, slot);
-    this.#rise(last);
-    this.#sink(last);
+    this.#place(last, this.#sink(last, this.#rise(last, slot)));
   }
 
   #place(entry: Entry, slot: number): void {
@@ -72,28 +70,30 @@ export class TimerQueue {
     entry.slot = slot;
   }
 
-  #rise(entry: Entry): void {
-    while (entry.slot > 0) {
-      const slot = entry.slot;
-      const parent = this.#heap[(slot - 1) >> 1] as Entry; // a slot above 0 has a parent
-      if (!precedes(entry, parent)) return;
-      const above = parent.slot;
+  /** The slot for an entry that would have this one: those above that it precedes move down. */
+  #rise(entry: Entry, from: number): number {
+    let slot = from;
+    while (slot > 0) {
+      const above = (slot - 1) >> 1;
+      const parent = this.#heap[above];
+      if (!precedes(entry, parent)) break;
       this.#place(parent, slot);
-      this.#place(entry, above);
+      slot = above;
     }
+    return slot;
   }
 
-  #sink(entry: Entry): void {
-    for (;;) {
-      const slot = entry.slot;
-      const left = this.#heap[2 * slot + 1];
-      const right = this.#heap[2 * slot + 2];
-      if (left === undefined) return;
-      const child = right !== undefined && precedes(right, left) ? right : left;
-      if (!precedes(child, entry)) return;
-      const below = child.slot;
-      this.#place(child, slot);
-      this.#place(entry, below);
+  /** The same downwards. */
+  #sink(entry: Entry, from: number): number {
+    const heap = this.#heap;
+    let slot = from;
+    for (let left = 2 * slot + 1; left < heap.length; left = 2 * slot + 1) {
+      const isRight = left + 1 < heap.length && precedes(heap[left + 1], heap[left]);
+      const below = isRight ? left + 1 : left;
+      if (!precedes(heap[below], entry)) break;
+      this.#place(heap[below], slot);
+      slot = below;
     }
+    return slot;
   }
 }

@@ -14,6 +14,7 @@ import { Sleeper } from '../sleeper.js';
 import type { ActorThread } from '../thread.js';
 import type { SystemEvent } from '../contract/system.js';
 import { Trees } from '../tree/trees.js';
+import { PlainEnd } from './end.js';
 import type { SteppedEnd } from './end.js';
 
 /** What it is made of. */
@@ -81,15 +82,9 @@ export class SteppedControl {
     });
     if (threads !== undefined) this.#control.startWorkers();
     this.ends = [
-      { name: 'control', has: () => this.#controlHasWork(), step: () => this.#stepControl() },
-      { name: 'news', has: () => this.#toMain.length > 0, step: () => this.#receive() },
-    ].map(({ name, has, step }) => ({
-      name,
-      step,
-      get hasWork(): boolean {
-        return has();
-      },
-    }));
+      new PlainEnd('control', () => this.#controlHasWork(), () => this.#stepControl()),
+      new PlainEnd('news', () => this.#toMain.length > 0, () => this.#receive()),
+    ];
   }
 
   /** As the main thread posts. */

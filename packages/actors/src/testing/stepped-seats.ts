@@ -2,6 +2,7 @@
 import type { Lease } from '@ganglion/distribution/contract';
 import type { VirtualTime } from '@ganglion/runtime/testing';
 import type { ClusterSeat, Neighbour, NodeReport, SeatHandler } from '../contract/cluster.js';
+import { PlainEnd } from './end.js';
 import type { SteppedEnd } from './end.js';
 import { SteppedLeases } from './stepped-leases.js';
 import type { Claimant } from './stepped-leases.js';
@@ -162,14 +163,10 @@ function returnAll({ id, inbox }: SteppedSeat): boolean {
 
 /** What goes from one node to another, a frame at a step. */
 function linkOf(from: SteppedSeat, to: SteppedSeat): SteppedEnd {
-  return {
-    name: `link ${from.id} to ${to.id}`,
-    get hasWork() {
-      return from.isAlive && to.isAlive && to.inbox.some((letter) => letter.from === from);
-    },
-    step: () => {
-      const [letter] = to.inbox.splice(to.inbox.findIndex((each) => each.from === from), 1);
-      if (letter !== undefined) to.receive(letter);
-    },
-  };
+  const hasWork = (): boolean =>
+    from.isAlive && to.isAlive && to.inbox.some((letter) => letter.from === from);
+  return new PlainEnd(`link ${from.id} to ${to.id}`, hasWork, () => {
+    const [letter] = to.inbox.splice(to.inbox.findIndex((each) => each.from === from), 1);
+    if (letter !== undefined) to.receive(letter);
+  });
 }

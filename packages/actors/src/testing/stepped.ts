@@ -47,6 +47,7 @@ import { threadFor, TracedThread } from '../traced-thread.js';
 import { exit } from '../worker/relating.js';
 import { Scheduler } from '../worker/scheduler.js';
 import { workerOf, workerThread } from '../worker-threads.js';
+import { PlainEnd } from './end.js';
 import type { SteppedEnd } from './end.js';
 import { SteppedControl } from './stepped-control.js';
 import type { SteppedControlParts } from './stepped-control.js';
@@ -348,13 +349,7 @@ class Stepped implements SteppedSystem {
 
 function mainEnd(thread: ActorThread): SteppedEnd {
   const sleeper = new Sleeper(thread);
-  return {
-    name: 'main',
-    get hasWork() {
-      return sleeper.hasWork;
-    },
-    step: () => drainInbox(thread),
-  };
+  return new PlainEnd('main', () => sleeper.hasWork, () => drainInbox(thread));
 }
 
 /** The options that are no numbers with a range. */

@@ -17,7 +17,7 @@ const BAD_RECORD = /^ERR_SSL_.*(RECORD|DECRYPT|LENGTH|WRONG_VERSION|CIPHER_OPERA
 /** A service's end of a connection. */
 export interface ServiceHandler extends ConnectionHandler {
   /** True once the service has closed the connection for a frame that it could not read. */
-  readonly isMalformed?: boolean;
+  isMalformed?: boolean;
 }
 
 export type Accept = (connection: Connection) => ServiceHandler;

@@ -393,8 +393,8 @@ export class RaftNode {
 
   #role(): RaftStatus['role'] {
     if (this.#leader !== undefined) return 'leader';
-    if (!this.#isMember()) return 'observer';
-    if (!isVoter(this.#log.latest.configuration, this.id)) return 'learner';
+    const votes = isVoter(this.#log.latest.configuration, this.id);
+    if (!votes) return this.#isMember() ? 'learner' : 'observer';
     return this.#election === undefined ? 'follower' : 'candidate';
   }
 }

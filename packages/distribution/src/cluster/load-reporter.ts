@@ -17,7 +17,7 @@ export interface LoadReporterParts {
   readonly timings: Pick<SwimTimings, 'gossipFanout'>;
   /** Members that answer. */
   readonly others: () => readonly { readonly address: string }[];
-  /** How often one report is passed on. */
+  /** To how many members one report is passed on, as a fact of the membership is. */
   readonly sentMax: () => number;
   readonly spread: (addresses: readonly string[], reports: readonly LoadReport[]) => void;
 }
@@ -47,11 +47,12 @@ export class LoadReporter {
   #spread(nowMs: number): void {
     const { board, random, timings, others: find, sentMax, spread } = this.#parts;
     const others = find();
-    const reports = others.length === 0 ? [] : board.take(sentMax(), nowMs);
+    const fanout = Math.min(timings.gossipFanout, others.length);
+    const reports = fanout === 0 ? [] : board.take(Math.ceil(sentMax() / fanout), nowMs);
     if (reports.length === 0) return;
     const first = random.below(others.length);
     const chosen = others.slice(first).concat(others.slice(0, first));
-    spread(chosen.slice(0, timings.gossipFanout).map(({ address }) => address), reports);
+    spread(chosen.slice(0, fanout).map(({ address }) => address), reports);
   }
 
   async #report(): Promise<void> {

@@ -1,12 +1,12 @@
 import { memoryTransport } from '@ganglion/runtime';
 import type { ConnectionHandler } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { decode, encode, text } from './binary.js';
 import { MessageLinks } from './message-links.js';
 
 /** Links to two peers, whose frames wait until the test lets them leave. */
-function scene() {
+function scene(connectMs = 0) {
   const time = virtualTime();
   const waiting = { slow: [] as Uint8Array[], quick: [] as Uint8Array[] };
   const handlers = new Map<string, ConnectionHandler>();
@@ -22,6 +22,7 @@ function scene() {
       ...memoryTransport(),
       connect: async (remote, handler) => {
         handlers.set(remote, handler);
+        if (connectMs > 0) await time.timers.sleep(connectMs);
         const frames = remote === 'slow' ? waiting.slow : waiting.quick;
         return {
           remote,
@@ -35,7 +36,7 @@ function scene() {
     },
   });
   const leave = (peer: keyof typeof waiting): string[] =>
-    waiting[peer].splice(0).map((frame) => decode(text, frame));
+    waiting[peer].splice(0).map((frame) => (frame.length === 0 ? 'ping' : decode(text, frame)));
   return { time, waiting, handlers, closed, moved, links, leave };
 }
 
@@ -52,7 +53,7 @@ it('the memory of a snapshot is not kept for later frames', async () => {
   await time.run(0);
   leave('quick');
   links.send('quick', 'small');
-  expect(waiting.quick[0]?.buffer.byteLength).toBe(65_536);
+  expect(waiting.quick.at(-1)?.buffer.byteLength).toBe(65_536);
 });
 
 it('TRANSPORT-1: the memory of a frame is used again only when that has left', async () => {
@@ -100,4 +101,59 @@ it('makes no connection when it is closed', async () => {
   await links.close();
   links.send('quick', 'x');
   expect(handlers.size).toBe(0);
+});
+
+describe('a connection that may be silent', () => {
+  /** It is open, and has carried one message. */
+  async function connected(connectMs = 0) {
+    const { time, handlers, closed, links, leave } = scene(connectMs);
+    links.send('quick', 'first');
+    await time.run(connectMs);
+    leave('quick');
+    /** What leaves when a message is sent so much later. */
+    const after = async (ms: number, message = 'x'): Promise<string[]> => {
+      await time.run(ms);
+      links.send('quick', message);
+      await time.run(0);
+      return leave('quick');
+    };
+    return { closed, after, answer: () => handlers.get('quick')?.onFrame(new Uint8Array()) };
+  }
+
+  it('KEEP-ALIVE-1: is pinged every two seconds while it is used, and stays', async () => {
+    const { closed, after, answer } = await connected();
+    for (let round = 0; round < 3; round += 1) {
+      expect(await after(1_999)).toEqual(['x']);
+      expect(await after(1)).toEqual(['ping', 'x']);
+      answer();
+    }
+    expect(await after(3_600_000)).toEqual(['ping', 'x']);
+    expect(closed).toEqual([]);
+  });
+
+  it('KEEP-ALIVE-1: gives way to another after a second without an answer', async () => {
+    const { closed, after } = await connected();
+    await after(2_000);
+    expect([await after(999), closed]).toEqual([['x'], []]);
+    expect([await after(2, 'by the next'), closed]).toEqual([['by the next'], ['quick']]);
+  });
+
+  it('KEEP-ALIVE-2: has longer if it was slow to be made, and is pinged once', async () => {
+    const { closed, after } = await connected(3_000);
+    await after(2_000);
+    expect([await after(3_999), closed]).toEqual([['x'], []]);
+    await after(2);
+    expect(closed).toEqual(['quick']);
+  });
+
+  it('KEEP-ALIVE-2: has time for the bytes before a ping, but not for earlier ones', async () => {
+    const { closed, after, answer } = await connected();
+    await after(0, 'x'.repeat(1_250_000));
+    expect(await after(0)).toEqual(['ping', 'x']);
+    await after(10_999);
+    answer();
+    expect([await after(0), closed]).toEqual([['ping', 'x'], []]);
+    await after(1_001);
+    expect(closed).toEqual(['quick']);
+  });
 });

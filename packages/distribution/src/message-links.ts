@@ -1,10 +1,13 @@
 /**
- * Connections to peers that are sent messages: one to each, made when there is something to send.
- * What cannot be sent is lost; whoever sends it sends again what matters.
+ * Connections to peers that are sent messages: one to each, made when there is something to send,
+ * and anew when it has fallen silent (keep-alive.ts). What cannot be sent is lost; whoever sends it
+ * sends again what matters.
  */
 import { RuntimeError } from '@ganglion/runtime';
 import type { Clock, Connection, Listener, Transport } from '@ganglion/runtime/contract';
 import { ByteWriter } from './binary.js';
+import { KeepAlive, PING } from './keep-alive.js';
+import { sendOrClose } from './links/send-or-close.js';
 import type { ServiceHandler } from './links/visitor.js';
 
 export interface MessageLinksParts<Message> {
@@ -12,7 +15,7 @@ export interface MessageLinksParts<Message> {
   readonly clock: Clock;
   /** Where a peer listens now; undefined while that is not known. */
   readonly addressOf: (peer: string) => string | undefined;
-  /** The frame may be what it takes from the writer. */
+  /** The frame may be what it takes from the writer. It is not empty. */
   readonly encode: (message: Message, to: ByteWriter) => Uint8Array;
   /** Throws a RuntimeError for a frame that is no message; that closes its connection. */
   readonly decode: (frame: Uint8Array) => Message;
@@ -30,7 +33,7 @@ const EARLY_MAX = 4;
 
 interface Link<Message> {
   readonly address: string;
-  connection: Connection | undefined;
+  open: { readonly connection: Connection; readonly keepAlive: KeepAlive } | undefined;
   /** What waits for the attempt that is under way. */
   readonly early: Message[];
   /** No attempt is made before. */
@@ -62,9 +65,12 @@ export class MessageLinks<Message> {
       const handler: ServiceHandler = {
         isMalformed: false,
         onFrame: (frame) => {
-          if (handler.isMalformed === true || this.#take(frame)) return;
-          handler.isMalformed = true;
-          connection.close();
+          if (handler.isMalformed === true) return;
+          if (frame.length === PING.length) sendOrClose(connection, PING);
+          else if (!this.#take(frame)) {
+            handler.isMalformed = true;
+            connection.close();
+          }
         },
         onClose: () => {
           this.#accepted.delete(connection);
@@ -84,17 +90,22 @@ export class MessageLinks<Message> {
     for (const peer of peers) this.#send(peer, message, frame);
   }
 
-  #send(peer: string, message: Message, frame: Uint8Array | undefined): void {
+  #send(peer: string, message: Message, encoded: Uint8Array | undefined): void {
     const address = this.#parts.addressOf(peer);
     if (address === undefined || this.#isClosed) return;
     const link = this.#use(peer, address);
-    if (link.connection === undefined) {
-      this.#connect(peer, link, message);
-      return;
+    if (link.open === undefined) return this.#connect(peer, link, message);
+    const { connection, keepAlive } = link.open;
+    const nowMs = this.#parts.clock.monotonicMs();
+    if (keepAlive.isSilent(nowMs)) {
+      this.hangUp(peer);
+      return this.#send(peer, message, encoded);
     }
     try {
-      link.connection.send(frame ?? this.#encode(message));
-      this.#borrowers.add(link.connection);
+      const frame = encoded ?? this.#encode(message);
+      if (keepAlive.pingsBefore(frame.length, nowMs)) connection.send(PING);
+      connection.send(frame);
+      this.#borrowers.add(connection);
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
     }
@@ -102,7 +113,7 @@ export class MessageLinks<Message> {
 
   /** Closes the connection to a peer, if there is one: the next message makes another. */
   hangUp(peer: string): void {
-    const connection = this.#links.get(peer)?.connection;
+    const connection = this.#links.get(peer)?.open?.connection;
     if (connection === undefined) return;
     this.#links.delete(peer);
     connection.close();
@@ -110,7 +121,7 @@ export class MessageLinks<Message> {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const { connection } of this.#links.values()) connection?.close();
+    for (const { open } of this.#links.values()) open?.connection.close();
     for (const connection of this.#accepted) connection.close();
     await this.#listener?.close();
   }
@@ -133,14 +144,13 @@ export class MessageLinks<Message> {
       known.use = this.#uses;
       return known;
     }
-    known?.connection?.close();
-    const link = { address, connection: undefined, early: [], notBeforeMs: 0, use: this.#uses };
+    known?.open?.connection.close();
+    const link = { address, open: undefined, early: [], notBeforeMs: 0, use: this.#uses };
     this.#links.set(peer, link);
     if (this.#links.size > LINKS_MAX) {
-      const [oldest, { connection }] =
-        [...this.#links].reduce((a, b) => (a[1].use < b[1].use ? a : b));
+      const [oldest, { open }] = [...this.#links].reduce((a, b) => (a[1].use < b[1].use ? a : b));
       this.#links.delete(oldest);
-      connection?.close();
+      open?.connection.close();
     }
     return link;
   }
@@ -148,17 +158,20 @@ export class MessageLinks<Message> {
   /** Sends the first messages once there is a connection. */
   #connect(peer: string, link: Link<Message>, message: Message): void {
     const { transport, clock, failed } = this.#parts;
-    if (clock.monotonicMs() < link.notBeforeMs || link.early.length === EARLY_MAX) return;
+    const sinceMs = clock.monotonicMs();
+    if (sinceMs < link.notBeforeMs || link.early.length === EARLY_MAX) return;
     if (link.early.push(message) > 1) return;
     const forget = (): void => {
-      if (link.connection !== undefined) this.#borrowers.delete(link.connection);
-      link.connection = undefined;
+      if (link.open !== undefined) this.#borrowers.delete(link.open.connection);
+      link.open = undefined;
       link.early.length = 0;
       link.notBeforeMs = clock.monotonicMs() + PAUSE_MS;
     };
-    transport.connect(link.address, { onFrame: () => undefined, onClose: forget }).then(
+    const onFrame = (): void => link.open?.keepAlive.answered();
+    transport.connect(link.address, { onFrame, onClose: forget }).then(
       (connection) => {
-        link.connection = connection;
+        const nowMs = clock.monotonicMs();
+        link.open = { connection, keepAlive: new KeepAlive(nowMs, nowMs - sinceMs) };
         if (this.#isClosed || this.#links.get(peer) !== link) connection.close();
         else for (const each of link.early.splice(0)) this.send(peer, each);
       },

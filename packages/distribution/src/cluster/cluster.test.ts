@@ -1,8 +1,9 @@
 import { memoryStorage, seededRandom } from '@ganglion/runtime';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClusterOperation, Consensus } from '../contract.js';
 import { FailingStorage } from '../fixtures/failing-storage.js';
 import { ClusterMachines, MEASURED } from '../fixtures/cluster-machines.js';
+import { MessageLinks } from '../message-links.js';
 import { requiresConsensus } from '../operations.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { Cluster } from './cluster.js';
@@ -449,6 +450,25 @@ it('the load of each node reaches all others, with its age', async () => {
   const c = nodes[0]?.nodes()[2];
   expect(c?.load).toEqual(MEASURED);
   expect(c?.loadAgeMs).toBeGreaterThan(2_900);
+});
+
+it('nodes whose connections all fall silent make others, and nobody is removed', async () => {
+  const { machines, nodes } = await started(['a', 'b', 'c']);
+  for (const id of ['a', 'b', 'c']) machines.network.silence(id);
+  await machines.time.run(20_000);
+  const kinds = new Set(machines.events.map(({ kind }) => kind));
+  expect(kinds).toEqual(new Set(['alive', 'suspect']));
+  expect(nodes.flatMap((node) => node.nodes().map(({ state }) => state)))
+    .toEqual(Array.from({ length: 9 }, () => 'alive'));
+  await machines.pass(Promise.all(nodes.map(({ consensus }) => consensus.read())), 1_000);
+});
+
+it('nodes that answer their pings keep their connections', async () => {
+  const { machines } = await started(['a', 'b', 'c']);
+  const hangUp = vi.spyOn(MessageLinks.prototype, 'hangUp');
+  onTestFinished(() => hangUp.mockRestore());
+  await machines.time.run(20_000);
+  expect(hangUp).not.toHaveBeenCalled();
 });
 
 it('a load that the others would refuse is not reported, and costs no connection', async () => {

@@ -1,5 +1,6 @@
 /** Whole clusters whose nodes are broken on purpose, and the faults that sound ones meet. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { KeepAlive } from '../keep-alive.js';
 import { RaftLog } from '../raft/raft-log.js';
 import { RaftNode } from '../raft/raft-node.js';
 import type { ProgramMaker } from './cluster-program.js';
@@ -76,6 +77,17 @@ describe('CLUSTER-C9: the simulation of clusters', { tags: 'long' }, () => {
       found = violations.find((violation) => violation.startsWith(`${property}: `));
     }
     expect(found).toBeDefined();
+  });
+
+  it('finds nodes that keep their silent connections, and passes those that do not', async () => {
+    const silenced = async (seed: number): Promise<readonly string[]> =>
+      (await simulateCluster({ seed, nodes: 3, windows: 1, faults: ['silence'] })).violations;
+    const seeds = [1, 2, 3, 4, 5];
+    for (const seed of seeds) expect(await silenced(seed)).toEqual([]);
+    vi.spyOn(KeepAlive.prototype, 'isSilent').mockReturnValue(false);
+    const found: string[] = [];
+    for (const seed of seeds) found.push(...await silenced(seed));
+    expect(found).toContainEqual(expect.stringMatching(/^window 1: /));
   });
 
   it('has slow disks, late frames and duplicates', async () => {

@@ -74,7 +74,7 @@ interface Span {
 const FAULTY_MS: Span = Object.freeze({ min: 10_000, max: 50_000 });
 /** From one to the next, on average; each window has its own, and its own kinds. */
 const FAULT_EVERY_MS: Span = Object.freeze({ min: 1_000, max: 8_000 });
-const FAULTS = ['heal', 'cut', 'isolate', 'leave', 'crash'] as const;
+const FAULTS = ['heal', 'cut', 'isolate', 'silence', 'leave', 'crash'] as const;
 
 /** What happens to a machine, or `heal` to all links. */
 export type Fault = (typeof FAULTS)[number];
@@ -250,13 +250,13 @@ class ClusterSimulation {
     this.#note(`${fault} ${machine.id}`);
     if (fault === 'heal') this.#network.heal();
     else if (fault === 'cut') this.#network.cut(machine.id, this.#any().id);
-    else if (fault === 'isolate') {
-      for (const { id } of this.#machines) {
-        this.#network.cut(machine.id, id);
-        this.#network.cut(id, machine.id);
-      }
-    } else if (fault === 'leave') this.#leave(machine);
-    else await this.#crash(machine);
+    else if (fault === 'silence') this.#network.silence(machine.id);
+    else if (fault === 'leave') this.#leave(machine);
+    else if (fault === 'crash') await this.#crash(machine);
+    else for (const { id } of this.#machines) {
+      this.#network.cut(machine.id, id);
+      this.#network.cut(id, machine.id);
+    }
   }
 
   /** Ends the process on a machine; another one is started after a while, often elsewhere. */

@@ -1,6 +1,7 @@
 /**
  * A network in virtual time. Frames take a while, in order; one that meets a cut ends its
- * connection, and both ends learn of it later. Where nothing is sent, nobody notices a cut.
+ * connection, and both ends learn of it later. Where nothing is sent, nobody notices a cut. Nor
+ * does anybody notice that a connection was silenced.
  */
 import { bytePool } from '../byte-pool.js';
 import type {
@@ -49,7 +50,7 @@ class SimulatedEnd implements Connection {
   bufferedBytes = 0;
   /** What it has on its way, which nothing later overtakes. */
   readonly way: (() => void)[] = [];
-  /** A frame of it met a cut: what follows does not arrive, even if the cut is healed. */
+  /** A frame of it met a cut, or it was silenced: what follows does not arrive, healed or not. */
   isLost = false;
   #isClosing = false;
   #isOver = false;
@@ -87,6 +88,13 @@ class SimulatedEnd implements Connection {
       this.peer.end(undefined);
       this.end(undefined);
     });
+    if (this.isLost) this.#network.lose(this);
+  }
+
+  /** It ends only when it is closed, as a socket does whose peer never confirms that. */
+  silence(): void {
+    this.isLost = true;
+    if (this.#isClosing) this.#network.lose(this);
   }
 
   take(frame: Uint8Array): void {
@@ -137,6 +145,11 @@ export class SimulatedNetwork {
     this.#cut.set(from, new Set(this.#cut.get(from)).add(to));
   }
 
+  /** The open connections of a host carry nothing any more, either way. New ones do. */
+  silence(host: string): void {
+    for (const end of this.#ends) if (end.host === host || end.peer.host === host) end.silence();
+  }
+
   heal(): void {
     this.#cut.clear();
   }
@@ -156,7 +169,7 @@ export class SimulatedNetwork {
     this.#ends = this.#ends.filter((end) => end.host !== host);
     for (const end of ended) {
       end.vanish();
-      this.#lose(end.peer);
+      this.lose(end.peer);
     }
   }
 
@@ -183,9 +196,17 @@ export class SimulatedNetwork {
       if (!this.#isCut(end.host, end.peer.host)) next?.();
       else {
         end.isLost = true;
-        this.#lose(end);
-        this.#lose(end.peer);
+        this.lose(end);
+        this.lose(end.peer);
       }
+    });
+  }
+
+  /** An end learns after a while that its connection is lost. */
+  lose(end: SimulatedEnd): void {
+    this.#timers.after(this.#random.below(this.#noticeMsMax + 1), () => {
+      const message = `the connection to ${end.remote} is lost`;
+      end.end(new RuntimeError('RUNTIME_CONNECTION_LOST', message));
     });
   }
 
@@ -195,13 +216,6 @@ export class SimulatedNetwork {
 
   #crashesOf(host: string): number {
     return this.#crashes.get(host) ?? 0;
-  }
-
-  #lose(end: SimulatedEnd): void {
-    this.#timers.after(this.#random.below(this.#noticeMsMax + 1), () => {
-      const message = `the connection to ${end.remote} is lost`;
-      end.end(new RuntimeError('RUNTIME_CONNECTION_LOST', message));
-    });
   }
 
   async #listen(address: string, listening: Listening): Promise<Listener> {

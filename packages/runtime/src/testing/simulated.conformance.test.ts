@@ -55,6 +55,27 @@ describe('SimulatedNetwork', () => {
     expect(await over).toMatchObject({ code: 'RUNTIME_CONNECTION_LOST' });
     expect(frames).toEqual([1]);
   });
+
+  it('a silenced connection carries nothing and ends only where it is closed', async () => {
+    const heard: string[] = [];
+    const end = (name: string) => ({
+      onFrame: () => void heard.push(`frame at ${name}`),
+      onClose: () => void heard.push(`close at ${name}`),
+    });
+    await network.transport('silenced').listen('silenced', () => end('server'));
+    const connect = () => network.transport('caller').connect('silenced', end('client'));
+    const [open, closing] = [await connect(), await connect()];
+    closing.close();
+    network.silence('silenced');
+    open.send(Uint8Array.of(1));
+    await time.timers.sleep(2_000);
+    expect(heard.splice(0)).toEqual(['close at client']);
+    open.close();
+    await time.timers.sleep(2_000);
+    (await connect()).send(Uint8Array.of(1));
+    await time.timers.sleep(20);
+    expect(heard).toEqual(['close at client', 'frame at server']);
+  });
 });
 
 describe('SimulatedDisk', () => {

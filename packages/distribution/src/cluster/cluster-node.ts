@@ -67,6 +67,7 @@ export class ClusterNode implements Cluster {
       this.#onEnded = resolve;
     });
     this.#roll = new Roll((event) => {
+      parts.addressBook.note(this.#roll.list.filter(({ node }) => node.id !== options.id));
       const earlier = [...this.#listeners];
       for (const listener of earlier) if (this.#listeners.has(listener)) listener(event);
     });
@@ -335,12 +336,14 @@ export class ClusterNode implements Cluster {
 
   /** The log has changed who is a member. */
   #follow({ kind, node }: RegistryChange, isRestored: boolean): void {
-    const { swim, start } = this.#parts;
+    const { swim, start, seedList } = this.#parts;
     const isSelf = node.boot === start.boot;
     if (kind === 'joined') {
       if (isSelf) this.#self = node;
       this.#roll.refresh(node, swim.member(node.id));
-      if (isSelf) this.#comeback.resolve();
+      if (!isSelf) return;
+      seedList.remember([]);
+      this.#comeback.resolve();
       return;
     }
     if (this.#due.get(node.id) === node.start) this.#due.delete(node.id);

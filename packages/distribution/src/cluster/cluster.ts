@@ -10,6 +10,7 @@ import { MessageLinks } from '../message-links.js';
 import { raft } from '../raft/raft.js';
 import { RaftConsensus } from '../raft/raft-consensus.js';
 import type { RaftOptions } from '../raft/raft-options.js';
+import { AddressBook } from './address-book.js';
 import { ClusterNode } from './cluster-node.js';
 import { Entrance } from './entrance.js';
 import { decodeMessage, encodeMessage } from './messages.js';
@@ -164,8 +165,10 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const disk = await NodeDisk.open({ ...options, hasRaft });
   let node: ClusterNode | undefined;
   let founded: Promise<void> | undefined;
+  const addressBook = new AddressBook(storage);
   // The folder is another's only after the last write.
-  ends.add(() => Promise.allSettled([node?.saved(), founded]).then(() => disk.close()));
+  ends.add(() =>
+    Promise.allSettled([node?.saved(), founded, addressBook.saved]).then(() => disk.close()));
   if (disk.record.clusterId === '') await requireNoLog(storage);
   else if (hasRaft) await requireRaftLog(storage);
   const port = await portOf(options, disk, (...peer) => node?.isSuperseded(...peer) === true);
@@ -185,6 +188,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   await links.listen(port.address);
   const send = (peer: string, message: ClusterMessage): void => links.send(peer, message);
   const seedList = new SeedList(discovery, address, clock);
+  if (disk.record.clusterId !== '') seedList.remember(await addressBook.load());
   const entrance = new Entrance({
     ...options, endMs, disk, address, seedList, send, founders: foundersOf(options.bootstrap),
     hangUp: (peer) => links.hangUp(peer),
@@ -214,7 +218,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     options: { ...options, address, votersMax },
     cluster: disk.record.clusterId,
     start: disk.start,
-    joinedIndex, port, swim, consensus, shared, seedList, send,
+    joinedIndex, port, swim, consensus, shared, seedList, addressBook, send,
     sendAll: (peers, message) => links.sendAll(peers, message),
     ...partingFrom(log),
     close: () => ends.run(),

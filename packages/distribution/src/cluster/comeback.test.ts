@@ -204,7 +204,8 @@ it('CLUSTER-C3: parts that have met by themselves meet when discovery knows more
 });
 
 const sentence = (ms: number): unknown => expect.stringMatching(
-  `^no other member of the cluster shop has answered within ${ms} ms; asked: .*; last: .* b\\b`);
+  `^no other member of the cluster shop has answered within ${ms} ms; asked: the seeds b; ` +
+  'it knew members at b, c; last: cannot connect to [bc];');
 
 it('a member that nobody answers says whom it has asked, at once and in the end', async () => {
   const { machines, crashAll } = await started(['a', 'b', 'c']);
@@ -223,9 +224,10 @@ it('a founder that comes back alone says why it founds nothing, and whom it need
   const options = { bootstrap: true, discovery: seeds([]), joinMs: 4_000 };
   await expect(machines.pass(machines.join('a', options))).rejects.toMatchObject({
     code: 'DISTRIBUTION_NO_QUORUM',
-    message: 'no other member of the cluster shop has answered within 4000 ms; it has no seeds; ' +
-      'the storage of a belongs to that cluster, so it founds none, and waits for the members ' +
-      'that ran last',
+    message: expect.stringMatching(
+      '^no other member of the cluster shop has answered within 4000 ms; it has no seeds; ' +
+      'it knew members at b, c; last: cannot connect to [bc]; the storage of a belongs to that ' +
+      'cluster, so it founds none, and waits for the members that ran last$'),
   });
 });
 

@@ -108,11 +108,13 @@ export class Comeback {
     }
     const last = this.#failure === undefined ? '' : `; last: ${textOf(this.#failure)}`;
     const asked = discovery.name === NO_SEEDS ? 'it has no seeds' : `asked: ${seedList.account}`;
+    const { remembered } = seedList;
+    const known = remembered.length === 0 ? '' : `; it knew members at ${remembered.join(', ')}`;
     const what = swim.activeCount > 1
       ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join${last}`
       : `no other member of the cluster ${cluster} has answered within ${waitedMs} ms; ` +
-        `${asked}${last}; the storage of ${id} belongs to that cluster, so it founds none, ` +
-        'and waits for the members that ran last';
+        `${asked}${known}${last}; the storage of ${id} belongs to that cluster, so it founds ` +
+        'none, and waits for the members that ran last';
     return new DistributionError('DISTRIBUTION_NO_QUORUM', what + publicHint(publicAddress));
   }
 }

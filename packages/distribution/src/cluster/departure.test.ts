@@ -68,6 +68,7 @@ it.each([
   machines.network.heal();
   const left = c.leave();
   await machines.until(() => a.nodes().every(({ id }) => id !== 'c'));
+  if (fate === 'cut off') machines.isolate('b'); // or the group may let go of c before its cut
   await machines.time.run(60);
   if (fate === 'stopped') void c.stop();
   if (fate === 'cut off') machines.isolate('c');

@@ -1,6 +1,7 @@
 import type { Consensus } from '../contract.js';
 import type { Port } from '../links/port.js';
 import type { SwimNode } from '../membership/swim-node.js';
+import type { AddressBook } from './address-book.js';
 import type { ClusterMessage } from './messages.js';
 import type { ResolvedClusterOptions } from './options.js';
 import type { NodeStart } from './registry.js';
@@ -21,6 +22,7 @@ export interface ClusterNodeParts {
   /** The same for the layers above, who may stop it. */
   readonly shared: Consensus;
   readonly seedList: SeedList;
+  readonly addressBook: AddressBook;
   readonly send: (address: string, message: ClusterMessage) => void;
   readonly sendAll: (addresses: readonly string[], message: ClusterMessage) => void;
   /** Gives up its places among those who wait for leases; resolves when that is decided. */

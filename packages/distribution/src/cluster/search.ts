@@ -18,7 +18,7 @@ export class Search {
     this.#parts = parts;
   }
 
-  /** The seeds for the membership to ask now, if it is time: once for each answer of discovery. */
+  /** The seeds for the membership to ask now, if it is time: once for each list of them. */
   due(nowMs: number, hasMetAll: boolean): readonly string[] | undefined {
     const { swim, consensus, seedList, options } = this.#parts;
     if (hasMetAll) this.#contentMs = nowMs;
@@ -26,8 +26,7 @@ export class Search {
     const patienceMs = exchangeIntervalMs(options.timings.probeIntervalMs, swim.activeCount);
     // Without a leader, those whom it knows may have moved, or be a part that has met by itself.
     const isLost = swim.activeCount === 1 || consensus.status().leader === undefined;
-    if (!isLost && nowMs < this.#contentMs + patienceMs) return undefined;
-    void seedList.refresh();
+    if (isLost || nowMs >= this.#contentMs + patienceMs) void seedList.refresh();
     if (this.#seeds === seedList.addresses) return undefined;
     this.#contentMs = nowMs;
     this.#seeds = seedList.addresses;

@@ -8,11 +8,13 @@ const INTERVAL_MS = 1_000;
 /** For an answer, until it is asked for again; twice as long for each question that is open. */
 const PATIENCE_MS = 10_000;
 
-/** The addresses that discovery gave last, without this node's own. */
+/** The addresses that discovery gave last, and those remembered, without this node's own. */
 export class SeedList {
   readonly #discovery: Discovery;
   readonly #own: string;
   readonly #clock: Clock;
+  #found: readonly string[] = [];
+  #remembered: readonly string[] = [];
   #addresses: readonly string[] = [];
   #nextMs = 0;
   #open = 0;
@@ -39,6 +41,16 @@ export class SeedList {
     return `${this.#discovery.name}${this.#failure}`;
   }
 
+  get remembered(): readonly string[] {
+    return this.#remembered;
+  }
+
+  /** Where members were before this start (address-book.ts); none, once it is a member itself. */
+  remember(addresses: readonly string[]): void {
+    this.#remembered = addresses;
+    this.#merge();
+  }
+
   /** Asks again if it is time; what it learnt before stays if there is no answer. */
   async refresh(): Promise<void> {
     if (this.#clock.monotonicMs() < this.#nextMs) return;
@@ -47,9 +59,8 @@ export class SeedList {
     this.#failure ||= ' (no answer yet)';
     this.#hasNoRecord = false;
     try {
-      const found = await this.#discovery.find();
-      this.#addresses = [...new Set(found)].filter((each) => each !== this.#own)
-        .slice(0, SEEDS_MAX);
+      this.#found = [...await this.#discovery.find()];
+      this.#merge();
       this.#failure = '';
     } catch (error) {
       this.#failure = ` (${textOf(error)})`;
@@ -57,5 +68,10 @@ export class SeedList {
     }
     this.#open -= 1;
     this.#nextMs = this.#clock.monotonicMs() + INTERVAL_MS;
+  }
+
+  #merge(): void {
+    this.#addresses = [...new Set([...this.#found, ...this.#remembered])]
+      .filter((each) => each !== this.#own).slice(0, SEEDS_MAX);
   }
 }

@@ -1,10 +1,10 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { nodeClock, nodeRuntime, nodeThreads, ownThread } from '@ganglion/runtime';
 import type { Thread, ThreadOptions } from '@ganglion/runtime';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 
 import type { ThreadTask } from './fixtures/thread-behaviour.js';
 
@@ -146,6 +146,15 @@ describe('nodeThreads', () => {
     const program = fileURLToPath(new URL('print-from-thread.js', ENTRY));
     const { stdout } = await promisify(execFile)(process.execPath, [program]);
     expect(stdout).toBe('printed by a thread');
+  });
+
+  it.each(['stdout', 'stderr'] as const)('drops what threads print to closed %s', async (name) => {
+    const child = spawn(process.execPath, [fileURLToPath(new URL('print-to-nobody.js', ENTRY))]);
+    onTestFinished(() => void child.kill('SIGKILL'));
+    for (const stream of [child.stdout, child.stderr]) stream.resume();
+    child[name].destroy();
+    child.stdin.end();
+    await expect.poll(() => child.exitCode).toBe(0);
   });
 
   it.each<[object, string]>([

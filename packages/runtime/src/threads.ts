@@ -1,5 +1,6 @@
 /** Operating-system threads as Node worker threads, seen from both sides. */
 import { availableParallelism } from 'node:os';
+import type { Readable, Writable } from 'node:stream';
 import { isMainThread, parentPort, threadId, Worker, workerData } from 'node:worker_threads';
 import type { Transferable } from 'node:worker_threads';
 
@@ -26,6 +27,13 @@ export function resolveThreadOptions(options: ThreadOptions): Required<ThreadOpt
   return { name, entry, data, ...resolved };
 }
 
+/** Node's own pipe ends at the target's first error, and the thread then keeps all it prints. */
+function relay(source: Readable, target: Writable): void {
+  source.unpipe(target).resume().on('data', (chunk: Buffer) => {
+    if (!target.write(chunk, () => source.resume())) source.pause();
+  });
+}
+
 function start(options: ThreadOptions, handler: ThreadHandler): Thread {
   const { name, entry, data, stackMiB, heapMiB, youngHeapMiB } = resolveThreadOptions(options);
   const worker = new Worker(entry, {
@@ -37,6 +45,8 @@ function start(options: ThreadOptions, handler: ThreadHandler): Thread {
       maxYoungGenerationSizeMb: youngHeapMiB,
     },
   });
+  relay(worker.stdout, process.stdout);
+  relay(worker.stderr, process.stderr);
   const id = worker.threadId;
   let ended = false;
   worker.on('message', (message: unknown) => handler.onMessage(message));

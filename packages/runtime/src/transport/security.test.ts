@@ -1,4 +1,4 @@
-import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { connect as connectSocket } from 'node:net';
 import { connect, createSecureContext } from 'node:tls';
 import { inspect } from 'node:util';
@@ -142,16 +142,27 @@ describe('what is secret', () => {
     );
   });
 
-  it.each<[string, object]>([
-    ['a certificate that is none', { certificate: 'none' }],
-    ['a key that is none', { key: 'none' }],
-    ['an authority that is none', { authority: 'none' }],
-    ['a key of another algorithm', { key: generateKeyPairSync('ed448').privateKey.export(PEM) }],
-    ['the key of another', { key: certified('stranger').key }],
-  ])('RUNTIME_OPTION_INVALID: %s', (_name, wrong) => {
-    expect(() => mutualTls({ ...certified('member'), ...wrong })).toThrow(
-      /^certificate, key and authority are not PEM texts that fit together: \w+$/,
-    );
+  const member = certified('member');
+  const der = new X509Certificate(member.certificate).raw.toString();
+  const ed448 = generateKeyPairSync('ed448').privateKey.export(PEM);
+  const noCertificate = 'the certificate is no certificate in PEM';
+  const noAuthority = 'the authority is no certificate in PEM';
+  const notItsKey = "the key is not the certificate's";
+
+  it.each<[string, object, string]>([
+    ['a certificate that is none', { certificate: 'none' }, noCertificate],
+    ['a certificate in DER', { certificate: der }, noCertificate],
+    ['certificate and key swapped', { certificate: member.key, key: member.certificate },
+      noCertificate],
+    ['a key that is none', { key: 'none' }, 'the key is no private key in PEM'],
+    ['an authority that is none', { authority: 'none' }, noAuthority],
+    ['a key as the authority', { authority: member.key }, noAuthority],
+    ['a key of another algorithm', { key: ed448 }, notItsKey],
+    ['the key of another', { key: certified('stranger').key }, notItsKey],
+    ['a chain that is damaged', { certificate: member.certificate + member.authority.slice(0, 99) },
+      'TLS refuses the certificate or its chain'],
+  ])('RUNTIME_OPTION_INVALID: %s', (_name, wrong, text) => {
+    expect(() => mutualTls({ ...member, ...wrong })).toThrow(new RegExp(`^${text}(: \\w+)?$`));
   });
 
   it.each(['pkcs8', 'sec1'] as const)('RUNTIME_OPTION_INVALID: an encrypted key, %s', (type) => {

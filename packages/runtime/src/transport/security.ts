@@ -89,6 +89,15 @@ export function sharedSecret(secret: string | Uint8Array): Security {
 /** In the heading of PKCS #8, or in a header of the older forms. */
 const ENCRYPTED = /BEGIN ENCRYPTED |^Proc-Type: 4,ENCRYPTED/m;
 
+/** Of an error only the code is told: its message may quote what was read. */
+function orRefuse<T>(refusal: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw invalid(`${refusal}: ${(error as NodeJS.ErrnoException).code ?? 'unknown format'}`);
+  }
+}
+
 /** PEM texts. */
 export interface MutualTlsOptions {
   /** Of this end, signed by the authority. */
@@ -108,21 +117,19 @@ export function mutualTls(options: MutualTlsOptions): Security {
   requireOptions('mutualTls', options);
   const { certificate, key, authority } = options;
   if (ENCRYPTED.test(key)) throw invalid('the key is encrypted, which is not supported');
+  const leaf =
+    orRefuse('the certificate is no certificate in PEM', () => new X509Certificate(certificate));
+  const privateKey = orRefuse('the key is no private key in PEM', () => createPrivateKey(key));
+  // The context passes over an authority that is none, and over a key of another algorithm.
+  orRefuse('the authority is no certificate in PEM', () => new X509Certificate(authority));
+  if (!leaf.checkPrivateKey(privateKey)) throw invalid("the key is not the certificate's");
   const own = { ...VERSION, cert: certificate, key, ca: authority };
-  try {
-    const secureContext = createSecureContext(own);
-    void new X509Certificate(authority); // the context passes over an authority that is none
-    // It also passes over a key of another algorithm than the certificate's.
-    if (!new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key)))
-      throw Object.assign(new Error('not its key'), { code: 'KEY_VALUES_MISMATCH' });
-    // A certificate proves membership; those of a cluster name no hosts.
-    return new TlsSecurity('mutualTls', { secureContext, checkServerIdentity: () => undefined }, {
-      ...own, requestCert: true, rejectUnauthorized: true,
-    });
-  } catch (error) {
-    const code = (error as NodeJS.ErrnoException).code ?? 'unknown format';
-    throw invalid(`certificate, key and authority are not PEM texts that fit together: ${code}`);
-  }
+  const secureContext =
+    orRefuse('TLS refuses the certificate or its chain', () => createSecureContext(own));
+  // A certificate proves membership; those of a cluster name no hosts.
+  return new TlsSecurity('mutualTls', { secureContext, checkServerIdentity: () => undefined }, {
+    ...own, requestCert: true, rejectUnauthorized: true,
+  });
 }
 
 /** Why a client has failed in TLS, for the counts of a listener. */

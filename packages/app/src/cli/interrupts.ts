@@ -5,13 +5,16 @@ import { ExitStatus } from './status.js';
 /** A terminal signals all its processes, and npm passes on what it gets: one key, two signals. */
 const ECHO_MS = 100;
 
-/** A listener for Ctrl-C and `kill`: the first calls `windUp`, the second ends the process. */
-export function interruptListener(clock: Clock, windUp: () => void): () => void {
+/**
+ * A listener for Ctrl-C and `kill`: the first calls `windUp`, the second ends the process. A
+ * hang-up calls it too, but is not counted: a terminal and its shell may both tell of it.
+ */
+export function interruptListener(clock: Clock, windUp: () => void): (signal?: string) => void {
   let firstMs: number | undefined;
-  return () => {
-    if (firstMs === undefined) {
-      windUp();
-      firstMs = clock.monotonicMs();
-    } else if (clock.monotonicMs() - firstMs >= ECHO_MS) process.exit(ExitStatus.interrupted);
+  return (signal) => {
+    if (firstMs === undefined) windUp();
+    if (signal === 'SIGHUP') return;
+    if (firstMs === undefined) firstMs = clock.monotonicMs();
+    else if (clock.monotonicMs() - firstMs >= ECHO_MS) process.exit(ExitStatus.interrupted);
   };
 }

@@ -59,15 +59,14 @@ function tell(terminal: Terminal, event: SystemEvent): void {
 }
 
 /**
- * Resolves at the first Ctrl-C or `kill`, or when the signal says so; the second Ctrl-C ends the
- * process at once.
+ * Resolves at the first Ctrl-C, `kill` or hang-up, or when the signal says so; the second Ctrl-C
+ * ends the process at once.
  */
 function interrupted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     signal.addEventListener('abort', () => resolve());
     const interrupt = interruptListener(nodeClock(), resolve);
-    process.on('SIGINT', interrupt);
-    process.on('SIGTERM', interrupt);
+    for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, interrupt);
   });
 }
 

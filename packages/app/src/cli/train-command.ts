@@ -38,7 +38,7 @@ export async function trainOnTerminal(
   const { observer = terminal } = options;
   const onEvent = (event: RunEvent): void => {
     // Until then there is nothing to keep, and `kill` ends the process as it ends any.
-    if (event.kind === 'started') process.on('SIGTERM', onInterrupt);
+    if (event.kind === 'started') process.on('SIGTERM', onInterrupt).on('SIGHUP', onInterrupt);
     observer.onEvent(event);
   };
   process.on('SIGINT', onInterrupt);
@@ -57,7 +57,7 @@ export async function trainOnTerminal(
     return result;
   } finally {
     terminal.end();
-    process.off('SIGINT', onInterrupt).off('SIGTERM', onInterrupt);
+    process.off('SIGINT', onInterrupt).off('SIGTERM', onInterrupt).off('SIGHUP', onInterrupt);
   }
 }
 

@@ -1,0 +1,66 @@
+/** What signals do to the command, as a process. */
+import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { nodeRuntime } from '@ganglion/runtime';
+import { expect, it, onTestFinished } from 'vitest';
+
+const { timers } = nodeRuntime();
+const sleep = (ms: number): Promise<void> => new Promise((over) => void timers.after(ms, over));
+
+const built = (path: string): string =>
+  fileURLToPath(new URL(`../../dist/${path}`, import.meta.url));
+
+/** Runs the command in a folder of its own, where `script.mjs` has the text `script`. */
+function run(script: string, ...words: string[]) {
+  const cwd = mkdtempSync(join(tmpdir(), 'ganglion-signals-'));
+  writeFileSync(join(cwd, 'script.mjs'), script);
+  const child = spawn(process.execPath, [built('cli/bin.js'), ...words, '--workers=1'], { cwd });
+  const exited = new Promise((resolve) => child.on('exit', resolve));
+  onTestFinished(async () => {
+    child.kill('SIGKILL');
+    await exited;
+    rmSync(cwd, { recursive: true });
+  });
+  let text = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => (text += part));
+  return {
+    child,
+    text: () => text,
+    says: (part: string) => expect.poll(() => text).toContain(part),
+    end: () => child.exitCode ?? child.signalCode,
+  };
+}
+
+function node(script: string, how = ['--id=a', '--found']) {
+  return run(script, 'node', 'script.mjs', '--listen=tcp://127.0.0.1:0', ...how);
+}
+
+it('a node leaves at a hang-up, however often it is told of it', async () => {
+  const { child, says, end } = node(`export function start(system, id, signal) {
+    signal.onabort = () => {
+      const leave = system.leave.bind(system);
+      system.leave = () => new Promise((go) => process.stdin.on('end', go).resume()).then(leave);
+      console.log('leaves');
+    };
+  }`);
+  await says('ready');
+  child.kill('SIGHUP');
+  await says('leaves');
+  await sleep(200); // or it would be the echo of the first
+  child.kill('SIGHUP');
+  child.stdin.end();
+  await says('node a has left the cluster');
+  await expect.poll(end).toBe(0);
+});
+
+it('a run ends with a checkpoint at a hang-up', async () => {
+  const { child, says, end } = run('', 'train', built('fixtures/small.js'), '--epochs=100000');
+  await says('epoch 1 ');
+  child.kill('SIGHUP');
+  await says('continue with --resume');
+  await expect.poll(end).toBe(130);
+});

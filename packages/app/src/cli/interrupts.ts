@@ -6,6 +6,15 @@ import { ExitStatus } from './status.js';
 const ECHO_MS = 100;
 
 /**
+ * `exit` waits for threads that are in a blocking call, so the signal follows its listeners; a
+ * shell shows the same status for both. The first process of a container is deaf to it, and exits.
+ */
+function endAtOnce(): void {
+  process.once('exit', () => process.removeAllListeners('SIGINT').kill(process.pid, 'SIGINT'));
+  process.exit(ExitStatus.interrupted);
+}
+
+/**
  * A listener for Ctrl-C and `kill`: the first calls `windUp`, the second ends the process. A
  * hang-up calls it too, but is not counted: a terminal and its shell may both tell of it.
  */
@@ -15,6 +24,6 @@ export function interruptListener(clock: Clock, windUp: () => void): (signal?: s
     if (firstMs === undefined) windUp();
     if (signal === 'SIGHUP') return;
     if (firstMs === undefined) firstMs = clock.monotonicMs();
-    else if (clock.monotonicMs() - firstMs >= ECHO_MS) process.exit(ExitStatus.interrupted);
+    else if (clock.monotonicMs() - firstMs >= ECHO_MS) endAtOnce();
   };
 }

@@ -64,3 +64,25 @@ it('a run ends with a checkpoint at a hang-up', async () => {
   await says('continue with --resume');
   await expect.poll(end).toBe(130);
 });
+
+it('the second Ctrl-C does not wait for an actor that is in a blocking call', async () => {
+  const { child, says, end } = node(`
+    import { execSync } from 'node:child_process';
+    import { actor } from '${new URL('../../../actors/dist/index.js', import.meta.url).href}';
+    export const Reader = actor(import.meta.url, 'Reader', {
+      init: () => ({}),
+      messages: { read: {} },
+      receive: { read: () => void execSync('echo blocks; read line', { stdio: 'inherit' }) },
+    });
+    export function start(system) {
+      system.spawn(Reader).tell.read();
+      process.on('SIGINT', () => console.log('heard')).on('exit', () => console.log('exits'));
+    }`);
+  await says('blocks');
+  child.kill('SIGINT');
+  await says('heard');
+  await sleep(200); // or it would be the echo of the first
+  child.kill('SIGINT');
+  await expect.poll(end).toBe('SIGINT');
+  await says('exits');
+});

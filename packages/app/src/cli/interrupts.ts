@@ -5,6 +5,12 @@ import { ExitStatus } from './status.js';
 /** A terminal signals all its processes, and npm passes on what it gets: one key, two signals. */
 const ECHO_MS = 100;
 
+let hear: () => void;
+/** Resolves when a listener of this process has heard its first signal. */
+export const signalled: Promise<void> = new Promise((resolve) => {
+  hear = resolve;
+});
+
 /**
  * `exit` waits for threads that are in a blocking call, so the signal follows its listeners; a
  * shell shows the same status for both. The first process of a container is deaf to it, and exits.
@@ -21,6 +27,7 @@ function endAtOnce(): void {
 export function interruptListener(clock: Clock, windUp: () => void): (signal?: string) => void {
   let firstMs: number | undefined;
   return (signal) => {
+    hear();
     if (firstMs === undefined) windUp();
     if (signal === 'SIGHUP') return;
     if (firstMs === undefined) firstMs = clock.monotonicMs();

@@ -86,3 +86,34 @@ it('the second Ctrl-C does not wait for an actor that is in a blocking call', as
   await expect.poll(end).toBe('SIGINT');
   await says('exits');
 });
+
+const FLOOD_BYTES = 2_000_000;
+
+/** A node that has printed more than a pipe holds, for a reader that does not read. */
+async function stalled(then: string) {
+  const command = node(`export async function start(system) {
+    console.log('#'.repeat(${FLOOD_BYTES}));
+    ${then}
+    console.error('printed');
+  }`);
+  command.child.stdout.pause();
+  await command.says('printed');
+  return command;
+}
+
+it.each([
+  ['runs', ''],
+  ['has stopped', 'await system.stop();'],
+])('`kill` ends a node that %s, though its output is not read', async (_, then) => {
+  const { child, end } = await stalled(then);
+  child.kill('SIGTERM');
+  await expect.poll(end).toBe(0);
+});
+
+it('a command that ends by itself waits for a slow reader', { tags: 'long' }, async () => {
+  const { child, text, end } = await stalled('await system.stop();');
+  await sleep(6_000); // longer than a script may linger and a flush take after a signal
+  child.stdout.resume();
+  await expect.poll(end).toBe(0);
+  await expect.poll(() => text().replaceAll(/[^#]/g, '').length).toBe(FLOOD_BYTES);
+});

@@ -110,7 +110,10 @@ export async function runNode(
   const start = script === undefined ? undefined : await startOf(script);
   const end = new AbortController();
   let { listen } = options;
+  let interrupt: Promise<void> | undefined;
   const onEvent = (event: SystemEvent): void => {
+    // Now it is a member. Before, it has nothing to leave, and a signal ends the process.
+    if (event.kind === 'listening') interrupt ??= interrupted(end.signal);
     if (event.kind === 'ended') end.abort(new AppError('APP_NODE_ENDED', event.text));
     else if (event.kind === 'listening') listen = event.address;
     else tell(terminal, event);
@@ -123,7 +126,7 @@ export async function runNode(
   if (seeds.length > 0) terminal.labelled('joining', `cluster ${cluster} at ${seeds.join(', ')}`);
   const system = await createNode({ ...options, system: { ...options.system, onEvent } })
     .catch((error: unknown) => Promise.reject(refusalOf(error)));
-  const interrupt = interrupted(end.signal);
+  interrupt ??= interrupted(end.signal);
   const stop = Promise.race([interrupt, system.stopping.then(() => 'stopping' as const)]);
   terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
   if (system.nodes().length < 2) terminal.labelled('cluster', TOO_FEW, 'yellow');

@@ -117,3 +117,26 @@ it('a command that ends by itself waits for a slow reader', { tags: 'long' }, as
   await expect.poll(end).toBe(0);
   await expect.poll(() => text().replaceAll(/[^#]/g, '').length).toBe(FLOOD_BYTES);
 });
+
+it('a member that is not ready yet leaves at `kill`', async () => {
+  const founder = node('export function start() {}');
+  await founder.says('ready');
+  const [seed] = /tcp:\S+/.exec(founder.text()) ?? [];
+  const { says, end } = node(`
+    const write = process.stdout.write.bind(process.stdout);
+    process.stdout.write = (text, ...rest) => {
+      if (String(text).includes('a is alive')) process.kill(process.pid, 'SIGTERM');
+      return write(text, ...rest);
+    };
+    export function start() {}`, ['--id=b', `--join=${seed}`]);
+  await expect.poll(end).toBe(0);
+  await says('node b has left the cluster');
+});
+
+it('Ctrl-C ends a node that waits for its seeds', async () => {
+  const how = ['--id=b', '--join=tcp://127.0.0.1:1'];
+  const { child, says, end } = node('export function start() {}', how);
+  await says('joining');
+  child.kill('SIGINT');
+  await expect.poll(end).toBe('SIGINT');
+});

@@ -1,6 +1,6 @@
 /** What signals do to the command, as a process. */
-import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { spawn, spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -139,4 +139,24 @@ it('Ctrl-C ends a node that waits for its seeds', async () => {
   await says('joining');
   child.kill('SIGINT');
   await expect.poll(end).toBe('SIGINT');
+});
+
+const hasTerminals = spawnSync('script', ['--version']).status === 0;
+
+it.runIf(hasTerminals)('a node whose terminal is gone ends with status 0', async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'ganglion-signals-'));
+  // The shell stays to note the status, and passes the hang-up on as one with a prompt does.
+  const line = `"${process.execPath}" "${built('cli/bin.js')}" node --id=a --found --workers=1 \\
+    --listen=tcp://127.0.0.1:0 & trap 'kill -HUP $!' HUP; wait; wait $!; echo $? > status`;
+  const env = { ...process.env, SHELL: '/bin/sh' };
+  const terminal = spawn('script', ['-qfc', line, '/dev/null'], { cwd, env });
+  onTestFinished(() => {
+    terminal.kill('SIGKILL');
+    rmSync(cwd, { recursive: true });
+  });
+  let text = '';
+  terminal.stdout.on('data', (part) => (text += part));
+  await expect.poll(() => text).toContain('ready');
+  terminal.kill('SIGKILL');
+  await expect.poll(() => readFileSync(join(cwd, 'status'), 'utf8')).toBe('0\n');
 });

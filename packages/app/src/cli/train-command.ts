@@ -1,4 +1,7 @@
 /** Trains a script with a person watching: what `ganglion train` and the quickstart do. */
+import { closeSync } from 'node:fs';
+import { isatty } from 'node:tty';
+
 import { nodeClock } from '@ganglion/runtime';
 
 import type { RunEvent } from '../contract.js';
@@ -69,6 +72,14 @@ function outliveOutput(name: string, errors: TextOutput): void {
   });
 }
 
+/** At its exit Node restores the modes of its terminals, and aborts if one has hung up. */
+function outliveTerminal(): void {
+  const descriptors = [0, 1, 2].filter((descriptor) => isatty(descriptor));
+  process.once('exit', () => {
+    for (const descriptor of descriptors) if (!isatty(descriptor)) closeSync(descriptor);
+  });
+}
+
 /**
  * Runs a command and sets the process's status; what goes wrong is one sentence on `errors`.
  * @param command gets a terminal on `output`.
@@ -79,7 +90,10 @@ export async function runCommand(
   output: TextOutput = process.stdout,
   errors: TextOutput = process.stderr,
 ): Promise<void> {
-  if (output === process.stdout) outliveOutput(name, errors);
+  if (output === process.stdout) {
+    outliveOutput(name, errors);
+    outliveTerminal();
+  }
   try {
     await command(new Terminal(output, nodeClock()));
   } catch (error) {

@@ -1,5 +1,5 @@
 /** The wait of a node that has a cluster until this start of it is a member, and why that fails. */
-import { textOf } from '@ganglion/runtime';
+import { textOf, withoutLogin } from '@ganglion/runtime';
 import { DistributionError } from '../errors.js';
 import { NO_SEEDS } from './discovery.js';
 import { ASK_MS, PATIENCE_MS, publicHint } from './entrance.js';
@@ -108,7 +108,7 @@ export class Comeback {
     }
     const last = this.#failure === undefined ? '' : `; last: ${textOf(this.#failure)}`;
     const asked = discovery.name === NO_SEEDS ? 'it has no seeds' : `asked: ${seedList.account}`;
-    const { remembered } = seedList;
+    const remembered = seedList.remembered.map(withoutLogin);
     const known = remembered.length === 0 ? '' : `; it knew members at ${remembered.join(', ')}`;
     const what = swim.activeCount > 1
       ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join${last}`

@@ -103,23 +103,23 @@ it('makes no connection when it is closed', async () => {
   expect(handlers.size).toBe(0);
 });
 
-describe('a connection that may be silent', () => {
-  /** It is open, and has carried one message. */
-  async function connected(connectMs = 0) {
-    const { time, handlers, closed, links, leave } = scene(connectMs);
-    links.send('quick', 'first');
-    await time.run(connectMs);
-    leave('quick');
-    /** What leaves when a message is sent so much later. */
-    const after = async (ms: number, message = 'x'): Promise<string[]> => {
-      await time.run(ms);
-      links.send('quick', message);
-      await time.run(0);
-      return leave('quick');
-    };
-    return { closed, after, answer: () => handlers.get('quick')?.onFrame(new Uint8Array()) };
-  }
+/** A connection that is open, and has carried one message. */
+async function connected(connectMs = 0) {
+  const { time, handlers, closed, links, leave } = scene(connectMs);
+  links.send('quick', 'first');
+  await time.run(connectMs);
+  leave('quick');
+  /** What leaves when a message is sent so much later. */
+  const after = async (ms: number, message = 'x'): Promise<string[]> => {
+    await time.run(ms);
+    links.send('quick', message);
+    await time.run(0);
+    return leave('quick');
+  };
+  return { closed, after, answer: () => handlers.get('quick')?.onFrame(new Uint8Array()) };
+}
 
+describe('a connection that may be silent', () => {
   it('KEEP-ALIVE-1: is pinged every two seconds while it is used, and stays', async () => {
     const { closed, after, answer } = await connected();
     for (let round = 0; round < 3; round += 1) {

@@ -1,10 +1,12 @@
 import { memoryStorage } from '@ganglion/runtime';
+import type { ConnectionHandler } from '@ganglion/runtime/contract';
 import { describe, expect, it, vi } from 'vitest';
-import { started } from '../fixtures/cluster-machines.js';
+import { ClusterMachines, started } from '../fixtures/cluster-machines.js';
 import { AddressBook } from './address-book.js';
 import { seeds } from './discovery.js';
 
 const at = (...addresses: readonly string[]) => addresses.map((address) => ({ address }));
+const fail = (): Promise<never> => Promise.reject(new Error('broken'));
 
 describe('a node that starts again', () => {
   /** Far less than the 15 s after which another node would ask its seeds. */
@@ -32,18 +34,42 @@ describe('a node that starts again', () => {
   });
 
   it('ADDRESS-BOOK-1: as a member asks no more where a node was that is gone', async () => {
-    const { machines, nodes: [a, , , d] } = await started(['a', 'b', 'c', 'd'], {
-      discovery: seeds(['a']),
-    });
-    await machines.pass(a.leave());
-    await machines.pass(d.leave());
-    await machines.pass(machines.join('a', NONE));
+    const { machines, nodes } = await started([...'abcd'], { discovery: seeds(['a']) });
+    await machines.crash('b');
+    await machines.pass(nodes[3].leave());
+    await machines.pass(machines.join('b', NONE));
     await machines.time.run(3_000);
-    const accept = vi.fn(() => ({ onFrame: () => undefined, onClose: () => undefined }));
+    const accept = vi.fn<() => ConnectionHandler>()
+      .mockReturnValue({ onFrame: () => undefined, onClose: () => undefined });
     await machines.network.transport('d').listen('d', accept);
     await machines.time.run(180_000);
     expect(accept).not.toHaveBeenCalled();
   });
+});
+
+it('a storage without a cluster has no use for the addresses that were left in it', async () => {
+  const { machines, nodes: [a] } = await started(['a']);
+  const storage = memoryStorage();
+  const book = new AddressBook(storage);
+  book.note(at('a'));
+  await book.saved;
+  const founder = machines.join('x', { storage, bootstrap: true, discovery: seeds([]) });
+  expect((await machines.pass(founder)).id).not.toBe(a.id);
+});
+
+it('a node has not stopped while it writes its addresses', async () => {
+  const machines = new ClusterMachines();
+  const storage = memoryStorage();
+  const replace = storage.replace.bind(storage);
+  vi.spyOn(storage, 'replace').mockImplementation(async (name, bytes) => {
+    if (name === 'cluster/addresses') await machines.time.timers.sleep(30_000);
+    await replace(name, bytes);
+  });
+  const a = await machines.pass(machines.join('a', { storage, bootstrap: true }));
+  await machines.pass(machines.join('b'));
+  await machines.until(() => a.nodes().length === 2);
+  await machines.pass(a.stop());
+  expect(await new AddressBook(storage).load()).toEqual(['b']);
 });
 
 it('keeps the first eight, writes only news, and nothing of a node that is alone', async () => {
@@ -63,7 +89,6 @@ it('ADDRESS-BOOK-1: a damaged file is an empty one, and so is a disk that fails'
   const storage = memoryStorage();
   await storage.replace('cluster/addresses', Buffer.from('x'.repeat(64)));
   expect(await new AddressBook(storage).load()).toEqual([]);
-  const fail = (): Promise<never> => Promise.reject(new Error('broken'));
   const book = new AddressBook({ ...storage, read: fail, replace: fail });
   book.note(at('a'));
   expect([await book.saved, await book.load()]).toEqual([undefined, []]);

@@ -147,6 +147,30 @@ function portOf(
   });
 }
 
+interface RaftParts {
+  readonly disk: NodeDisk;
+  readonly port: Port;
+  readonly swim: SwimNode;
+  readonly beforeSnapshot: () => Promise<void>;
+}
+
+function ownRaft(
+  { id, storage, clock, timers, random, compaction, witness }: ResolvedClusterOptions,
+  { disk, port, swim, beforeSnapshot }: RaftParts,
+): Promise<Consensus> {
+  const { isFounder, joinedIndex, joinedEntry } = disk.record;
+  return raft({
+    ...compaction,
+    id, joinedEntry, storage, clock, timers, random, witness, beforeSnapshot,
+    founders: isFounder ? [id] : [],
+    address: port.address,
+    ...othersOf(swim),
+    // A later disk has joined at a later index, and none sees so many boots.
+    earlierBoots: joinedIndex * BOOTS_PER_DISK,
+    transport: port.service('raft'),
+  });
+}
+
 /** Its founder founds it once: in an etcd that is another, each lease would get a second holder. */
 async function givenConsensus(
   options: ResolvedClusterOptions,
@@ -159,7 +183,7 @@ async function givenConsensus(
 }
 
 async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Cluster> {
-  const { id, clock, timers, random, storage, discovery } = options;
+  const { id, clock, random, storage, discovery } = options;
   const endMs = clock.monotonicMs() + options.joinMs;
   const hasRaft = options.consensus === undefined;
   const disk = await NodeDisk.open({ ...options, hasRaft });
@@ -169,7 +193,8 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   // The folder is another's only after the last write.
   ends.add(() =>
     Promise.allSettled([node?.saved(), founded, addressBook.saved]).then(() => disk.close()));
-  if (disk.record.clusterId === '') await requireNoLog(storage);
+  const isNew = disk.record.clusterId === '';
+  if (isNew) await requireNoLog(storage);
   else if (hasRaft) await requireRaftLog(storage);
   const port = await portOf(options, disk, (...peer) => node?.isSuperseded(...peer) === true);
   ends.add(() => port.close());
@@ -188,28 +213,19 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   await links.listen(port.address);
   const send = (peer: string, message: ClusterMessage): void => links.send(peer, message);
   const seedList = new SeedList(discovery, address, clock);
-  if (disk.record.clusterId !== '') seedList.remember(await addressBook.load());
+  if (!isNew) seedList.remember(await addressBook.load());
   const entrance = new Entrance({
     ...options, endMs, disk, address, seedList, send, founders: foundersOf(options.bootstrap),
     hangUp: (peer) => links.hangUp(peer),
   });
   receiver = entrance;
-  const snapshot = disk.record.clusterId === '' ? await entrance.pass() : undefined;
+  const snapshot = isNew ? await entrance.pass() : undefined;
 
-  const { start, isFounder, joinedIndex, joinedEntry } = disk.record;
+  const { start, isFounder, joinedIndex } = disk.record;
   const swim = swimNode({ ...options.timings, id, address, start, random });
-  const founders = isFounder ? [id] : [];
-  const log = await (!hasRaft ? givenConsensus(options, disk, endMs) : raft({
-    ...options.compaction,
-    id, founders, joinedEntry, storage, clock, timers, random,
-    address: port.address,
-    ...othersOf(swim),
-    // A later disk has joined at a later index, and none sees so many boots.
-    earlierBoots: joinedIndex * BOOTS_PER_DISK,
-    transport: port.service('raft'),
-    witness: options.witness,
-    beforeSnapshot: async () => node?.saved(),
-  }));
+  const log = await (hasRaft
+    ? ownRaft(options, { disk, port, swim, beforeSnapshot: async () => node?.saved() })
+    : givenConsensus(options, disk, endMs));
   ends.add(() => log.stop());
   const votersMax = hasRaft ? options.votersMax : Infinity;
   const [consensus, shared] = [boundByQuorum(log, options), boundByQuorum(log, options)];

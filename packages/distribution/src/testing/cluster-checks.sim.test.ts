@@ -57,6 +57,10 @@ function throwAtMessages(): void {
   vi.spyOn(RaftNode.prototype, 'step').mockImplementation(() => expect.fail('on purpose'));
 }
 
+async function silenced(seed: number): Promise<readonly string[]> {
+  return (await simulateCluster({ seed, nodes: 3, windows: 1, faults: ['silence'] })).violations;
+}
+
 describe('CLUSTER-C9: the simulation of clusters', { tags: 'long' }, () => {
   it.each([
     ['election safety', winWithoutVotes],
@@ -80,8 +84,6 @@ describe('CLUSTER-C9: the simulation of clusters', { tags: 'long' }, () => {
   });
 
   it('finds nodes that keep their silent connections, and passes those that do not', async () => {
-    const silenced = async (seed: number): Promise<readonly string[]> =>
-      (await simulateCluster({ seed, nodes: 3, windows: 1, faults: ['silence'] })).violations;
     const seeds = [1, 2, 3, 4, 5];
     for (const seed of seeds) expect(await silenced(seed)).toEqual([]);
     vi.spyOn(KeepAlive.prototype, 'isSilent').mockReturnValue(false);

@@ -1,56 +1,80 @@
 /**
- * Finds a connection that carries nothing any more and does not end, as behind a firewall that has
- * forgotten it, or a proxy that is stuck. TCP takes a quarter of an hour for the first, and never
- * finds the second (decision 0069).
+ * Ends connections that carry nothing any more and do not end, as behind a firewall that has
+ * forgotten them, or a proxy that is stuck (decision 0069).
  *
- * KEEP-ALIVE-1: a ping goes ahead of a message, one at a time, and the peer sends it back. What is
- *   not in use is not pinged.
- * KEEP-ALIVE-2: slow is not silent. An answer also has the time that the connection took to make,
- *   and that of the bytes before its ping on the slowest way.
+ * KEEP-ALIVE-1: who has accepted a connection sends a beat on it every second. Messages go the
+ *   other way, so no beat waits behind one, and a slow connection is not taken for a silent one.
+ *
+ * Silence is counted in ticks and not by the clock, or a pause of this end would look like it.
  */
+import type { Connection, Timer, Timers } from '@ganglion/runtime/contract';
+import { sendOrClose } from './links/send-or-close.js';
 
-/** No message is empty. */
-export const PING: Uint8Array = new Uint8Array();
+export const BEAT_MS = 1_000;
+/** A connection that was accepted and brings no message for so long may have been replaced. */
+const UNUSED_MS = 900_000;
+const BEAT = new Uint8Array();
 
-/** From ping to ping, whichever comes first. With the patience, less than a removal takes. */
-const INTERVAL = Object.freeze({ ms: 2_000, bytes: 262_144 });
-const PATIENCE_MS = 1_000;
-/** A megabit a second. */
-const BYTES_PER_MS_MIN = 125;
+/** Ticks since a connection was heard last; its owner sets them to 0. */
+export interface Silence {
+  ticks: number;
+}
 
-/** See the file's header. One for each connection; times are monotonic. */
+/** See the file's header. Its timer runs only while it has connections. */
 export class KeepAlive {
-  readonly #patienceMs: number;
-  #pingMs: number;
-  /** Since the last ping. */
-  #bytes = 0;
-  /** Until when that may be answered; Infinity if it is. */
-  #limitMs = Infinity;
+  readonly #timers: Timers;
+  readonly #silenceMs: number;
+  readonly #accepted = new Map<Connection, Silence>();
+  readonly #made = new Map<Connection, Silence & { readonly onSilent: () => void }>();
+  #timer: Timer | undefined;
 
-  /** @param connectMs how long it took to make the connection */
-  constructor(nowMs: number, connectMs: number) {
-    this.#patienceMs = PATIENCE_MS + connectMs;
-    this.#pingMs = nowMs;
+  /** @param silenceMs without a beat, after which a connection is given up; up to a second more */
+  constructor(timers: Timers, silenceMs: number) {
+    this.#timers = timers;
+    this.#silenceMs = silenceMs;
   }
 
-  isSilent(nowMs: number): boolean {
-    return nowMs >= this.#limitMs;
+  /** Beats on a connection that was accepted. */
+  answer(connection: Connection): Silence {
+    return this.#add(this.#accepted, connection, { ticks: 0 });
   }
 
-  /** Counts a message that is about to be sent. True if a ping is to go before it. */
-  pingsBefore(bytes: number, nowMs: number): boolean {
-    const isDue = nowMs - this.#pingMs >= INTERVAL.ms || this.#bytes >= INTERVAL.bytes;
-    const pings = isDue && this.#limitMs === Infinity;
-    if (pings) {
-      this.#limitMs = nowMs + this.#patienceMs + this.#bytes / BYTES_PER_MS_MIN;
-      this.#pingMs = nowMs;
-      this.#bytes = 0;
+  /** Waits for the beats of a connection that was made; `onSilent` is called once at most. */
+  watch(connection: Connection, onSilent: () => void): Silence {
+    return this.#add(this.#made, connection, { ticks: 0, onSilent });
+  }
+
+  /** It is closed, or about to be. */
+  forget(connection: Connection): void {
+    this.#accepted.delete(connection);
+    this.#made.delete(connection);
+  }
+
+  /** Closes all that it has. */
+  close(): void {
+    this.#timer?.cancel();
+    for (const connection of [...this.#made.keys(), ...this.#accepted.keys()]) connection.close();
+  }
+
+  #add<T extends Silence>(to: Map<Connection, T>, connection: Connection, silence: T): T {
+    to.set(connection, silence);
+    this.#timer ??= this.#timers.after(BEAT_MS, () => this.#tick());
+    return silence;
+  }
+
+  #tick(): void {
+    for (const [connection, silence] of this.#accepted) {
+      silence.ticks += 1;
+      if (silence.ticks * BEAT_MS > UNUSED_MS) connection.close();
+      else sendOrClose(connection, BEAT);
     }
-    this.#bytes += bytes;
-    return pings;
-  }
-
-  answered(): void {
-    this.#limitMs = Infinity;
+    for (const [connection, silence] of this.#made) {
+      silence.ticks += 1;
+      if (silence.ticks * BEAT_MS <= this.#silenceMs) continue;
+      this.#made.delete(connection);
+      silence.onSilent();
+    }
+    const isIdle = this.#accepted.size + this.#made.size === 0;
+    this.#timer = isIdle ? undefined : this.#timers.after(BEAT_MS, () => this.#tick());
   }
 }

@@ -1,12 +1,13 @@
 import { memoryTransport } from '@ganglion/runtime';
 import type { ConnectionHandler } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { decode, encode, text } from './binary.js';
 import { MessageLinks } from './message-links.js';
 
 /** Links to two peers, whose frames wait until the test lets them leave. */
-function scene(connectMs = 0) {
+function scene() {
+  const memory = memoryTransport();
   const time = virtualTime();
   const waiting = { slow: [] as Uint8Array[], quick: [] as Uint8Array[] };
   const handlers = new Map<string, ConnectionHandler>();
@@ -14,15 +15,17 @@ function scene(connectMs = 0) {
   const moved = new Map<string, string>();
   const links = new MessageLinks<string>({
     clock: time.clock,
+    timers: time.timers,
+    silenceMs: 3_000,
     addressOf: (peer) => moved.get(peer) ?? peer,
     encode: (message, to) => encode(text, message, to),
     decode: (frame) => decode(text, frame),
     receive: () => undefined,
     transport: {
-      ...memoryTransport(),
+      ...memory,
+      listen: (address, accept) => memory.listen(address, accept),
       connect: async (remote, handler) => {
         handlers.set(remote, handler);
-        if (connectMs > 0) await time.timers.sleep(connectMs);
         const frames = remote === 'slow' ? waiting.slow : waiting.quick;
         return {
           remote,
@@ -36,8 +39,8 @@ function scene(connectMs = 0) {
     },
   });
   const leave = (peer: keyof typeof waiting): string[] =>
-    waiting[peer].splice(0).map((frame) => (frame.length === 0 ? 'ping' : decode(text, frame)));
-  return { time, waiting, handlers, closed, moved, links, leave };
+    waiting[peer].splice(0).map((frame) => decode(text, frame));
+  return { time, memory, waiting, handlers, closed, moved, links, leave };
 }
 
 it('the first four messages wait for a connection', async () => {
@@ -53,7 +56,7 @@ it('the memory of a snapshot is not kept for later frames', async () => {
   await time.run(0);
   leave('quick');
   links.send('quick', 'small');
-  expect(waiting.quick.at(-1)?.buffer.byteLength).toBe(65_536);
+  expect(waiting.quick[0]?.buffer.byteLength).toBe(65_536);
 });
 
 it('TRANSPORT-1: the memory of a frame is used again only when that has left', async () => {
@@ -103,57 +106,56 @@ it('makes no connection when it is closed', async () => {
   expect(handlers.size).toBe(0);
 });
 
-/** A connection that is open, and has carried one message. */
-async function connected(connectMs = 0) {
-  const { time, handlers, closed, links, leave } = scene(connectMs);
+it('KEEP-ALIVE-1: a connection stays while beats come, whatever waits in it', async () => {
+  const { time, handlers, closed, links, leave } = scene();
+  links.send('slow', 'first');
+  await time.run(0);
+  for (let beat = 0; beat < 100; beat += 1) {
+    await time.run(3_000);
+    handlers.get('slow')?.onFrame(new Uint8Array());
+  }
+  await time.run(3_999);
+  expect(closed).toEqual([]);
+  await time.run(1);
+  links.send('slow', 'by the next');
+  await time.run(0);
+  expect([closed, leave('slow')]).toEqual([['slow'], ['first', 'by the next']]);
+  await time.run(1_000);
+  await links.close();
+  expect([closed, time.pending]).toEqual([['slow', 'slow'], 0]);
+});
+
+it('the silence of a connection to where a peer was does not end the next one', async () => {
+  const { time, closed, moved, links } = scene();
+  links.send('slow', 'first');
+  await time.run(2_500);
+  moved.set('slow', 'quick');
+  links.send('slow', 'second');
+  await time.run(2_500);
+  expect(closed).toEqual(['slow']);
+});
+
+it('no timer is left for a connection that has ended', async () => {
+  const { time, handlers, links } = scene();
   links.send('quick', 'first');
-  await time.run(connectMs);
-  leave('quick');
-  /** What leaves when a message is sent so much later. */
-  const after = async (ms: number, message = 'x'): Promise<string[]> => {
-    await time.run(ms);
-    links.send('quick', message);
-    await time.run(0);
-    return leave('quick');
-  };
-  return { closed, after, answer: () => handlers.get('quick')?.onFrame(new Uint8Array()) };
-}
+  await time.run(0);
+  handlers.get('quick')?.onClose(undefined);
+  await time.run(1_000);
+  expect(time.pending).toBe(0);
+});
 
-describe('a connection that may be silent', () => {
-  it('KEEP-ALIVE-1: is pinged every two seconds while it is used, and stays', async () => {
-    const { closed, after, answer } = await connected();
-    for (let round = 0; round < 3; round += 1) {
-      expect(await after(1_999)).toEqual(['x']);
-      expect(await after(1)).toEqual(['ping', 'x']);
-      answer();
-    }
-    expect(await after(3_600_000)).toEqual(['ping', 'x']);
-    expect(closed).toEqual([]);
+it('KEEP-ALIVE-1: an accepted connection gets beats until 15 minutes after a message', async () => {
+  const { time, memory, links } = scene();
+  await links.listen('here');
+  const heard = { beats: 0, isClosed: false };
+  const connection = await memory.connect('here', {
+    onFrame: () => void (heard.beats += 1), onClose: () => void (heard.isClosed = true),
   });
-
-  it('KEEP-ALIVE-1: gives way to another after a second without an answer', async () => {
-    const { closed, after } = await connected();
-    await after(2_000);
-    expect([await after(999), closed]).toEqual([['x'], []]);
-    expect([await after(2, 'by the next'), closed]).toEqual([['by the next'], ['quick']]);
-  });
-
-  it('KEEP-ALIVE-2: has longer if it was slow to be made, and is pinged once', async () => {
-    const { closed, after } = await connected(3_000);
-    await after(2_000);
-    expect([await after(3_999), closed]).toEqual([['x'], []]);
-    await after(2);
-    expect(closed).toEqual(['quick']);
-  });
-
-  it('KEEP-ALIVE-2: has time for the bytes before a ping, but not for earlier ones', async () => {
-    const { closed, after, answer } = await connected();
-    await after(0, 'x'.repeat(1_250_000));
-    expect(await after(0)).toEqual(['ping', 'x']);
-    await after(10_999);
-    answer();
-    expect([await after(0), closed]).toEqual([['ping', 'x'], []]);
-    await after(1_001);
-    expect(closed).toEqual(['quick']);
-  });
+  await time.run(100_000);
+  connection.send(encode(text, 'x'));
+  await expect.poll(() => connection.bufferedBytes).toBe(0);
+  await time.run(901_000);
+  await expect.poll(() => heard).toEqual({ beats: 1_000, isClosed: true });
+  await time.run(1_000);
+  expect(time.pending).toBe(0);
 });

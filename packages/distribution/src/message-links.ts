@@ -1,21 +1,24 @@
 /**
  * Connections to peers that are sent messages: one to each, made when there is something to send,
- * and anew when it has fallen silent (keep-alive.ts). What cannot be sent is lost; whoever sends it
- * sends again what matters.
+ * and anew after it has fallen silent (keep-alive.ts). What cannot be sent is lost; whoever sends
+ * it sends again what matters.
  */
 import { RuntimeError } from '@ganglion/runtime';
-import type { Clock, Connection, Listener, Transport } from '@ganglion/runtime/contract';
+import type { Clock, Connection, Listener, Timers, Transport } from '@ganglion/runtime/contract';
 import { ByteWriter } from './binary.js';
-import { KeepAlive, PING } from './keep-alive.js';
-import { sendOrClose } from './links/send-or-close.js';
+import type { Silence } from './keep-alive.js';
+import { KeepAlive } from './keep-alive.js';
 import type { ServiceHandler } from './links/visitor.js';
 
 export interface MessageLinksParts<Message> {
   readonly transport: Transport;
   readonly clock: Clock;
+  readonly timers: Timers;
+  /** As `KeepAlive` has it. */
+  readonly silenceMs: number;
   /** Where a peer listens now; undefined while that is not known. */
   readonly addressOf: (peer: string) => string | undefined;
-  /** The frame may be what it takes from the writer. It is not empty. */
+  /** The frame may be what it takes from the writer. */
   readonly encode: (message: Message, to: ByteWriter) => Uint8Array;
   /** Throws a RuntimeError for a frame that is no message; that closes its connection. */
   readonly decode: (frame: Uint8Array) => Message;
@@ -33,7 +36,7 @@ const EARLY_MAX = 4;
 
 interface Link<Message> {
   readonly address: string;
-  open: { readonly connection: Connection; readonly keepAlive: KeepAlive } | undefined;
+  connection: Connection | undefined;
   /** What waits for the attempt that is under way. */
   readonly early: Message[];
   /** No attempt is made before. */
@@ -46,7 +49,7 @@ interface Link<Message> {
 export class MessageLinks<Message> {
   readonly #parts: MessageLinksParts<Message>;
   readonly #links = new Map<string, Link<Message>>();
-  readonly #accepted = new Set<Connection>();
+  readonly #keepAlive: KeepAlive;
   readonly #writer = new ByteWriter();
   /** Those that may still read frames in the writer's memory (TRANSPORT-1). */
   readonly #borrowers = new Set<Connection>();
@@ -56,25 +59,22 @@ export class MessageLinks<Message> {
 
   constructor(parts: MessageLinksParts<Message>) {
     this.#parts = parts;
+    this.#keepAlive = new KeepAlive(parts.timers, parts.silenceMs);
   }
 
   /** @throws RuntimeError RUNTIME_TRANSPORT_ADDRESS */
   async listen(address: string): Promise<void> {
     this.#listener = await this.#parts.transport.listen(address, (connection) => {
-      this.#accepted.add(connection);
+      const silence = this.#keepAlive.answer(connection);
       const handler: ServiceHandler = {
         isMalformed: false,
         onFrame: (frame) => {
-          if (handler.isMalformed === true) return;
-          if (frame.length === PING.length) sendOrClose(connection, PING);
-          else if (!this.#take(frame)) {
-            handler.isMalformed = true;
-            connection.close();
-          }
+          silence.ticks = 0;
+          if (handler.isMalformed === true || this.#take(frame)) return;
+          handler.isMalformed = true;
+          connection.close();
         },
-        onClose: () => {
-          this.#accepted.delete(connection);
-        },
+        onClose: () => this.#keepAlive.forget(connection),
       };
       return handler;
     });
@@ -90,22 +90,17 @@ export class MessageLinks<Message> {
     for (const peer of peers) this.#send(peer, message, frame);
   }
 
-  #send(peer: string, message: Message, encoded: Uint8Array | undefined): void {
+  #send(peer: string, message: Message, frame: Uint8Array | undefined): void {
     const address = this.#parts.addressOf(peer);
     if (address === undefined || this.#isClosed) return;
     const link = this.#use(peer, address);
-    if (link.open === undefined) return this.#connect(peer, link, message);
-    const { connection, keepAlive } = link.open;
-    const nowMs = this.#parts.clock.monotonicMs();
-    if (keepAlive.isSilent(nowMs)) {
-      this.hangUp(peer);
-      return this.#send(peer, message, encoded);
+    if (link.connection === undefined) {
+      this.#connect(peer, link, message);
+      return;
     }
     try {
-      const frame = encoded ?? this.#encode(message);
-      if (keepAlive.pingsBefore(frame.length, nowMs)) connection.send(PING);
-      connection.send(frame);
-      this.#borrowers.add(connection);
+      link.connection.send(frame ?? this.#encode(message));
+      this.#borrowers.add(link.connection);
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
     }
@@ -113,7 +108,7 @@ export class MessageLinks<Message> {
 
   /** Closes the connection to a peer, if there is one: the next message makes another. */
   hangUp(peer: string): void {
-    const connection = this.#links.get(peer)?.open?.connection;
+    const connection = this.#links.get(peer)?.connection;
     if (connection === undefined) return;
     this.#links.delete(peer);
     connection.close();
@@ -121,8 +116,7 @@ export class MessageLinks<Message> {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const { open } of this.#links.values()) open?.connection.close();
-    for (const connection of this.#accepted) connection.close();
+    this.#keepAlive.close();
     await this.#listener?.close();
   }
 
@@ -144,13 +138,14 @@ export class MessageLinks<Message> {
       known.use = this.#uses;
       return known;
     }
-    known?.open?.connection.close();
-    const link = { address, open: undefined, early: [], notBeforeMs: 0, use: this.#uses };
+    known?.connection?.close();
+    const link = { address, connection: undefined, early: [], notBeforeMs: 0, use: this.#uses };
     this.#links.set(peer, link);
     if (this.#links.size > LINKS_MAX) {
-      const [oldest, { open }] = [...this.#links].reduce((a, b) => (a[1].use < b[1].use ? a : b));
+      const [oldest, { connection }] =
+        [...this.#links].reduce((a, b) => (a[1].use < b[1].use ? a : b));
       this.#links.delete(oldest);
-      open?.connection.close();
+      connection?.close();
     }
     return link;
   }
@@ -158,22 +153,26 @@ export class MessageLinks<Message> {
   /** Sends the first messages once there is a connection. */
   #connect(peer: string, link: Link<Message>, message: Message): void {
     const { transport, clock, failed } = this.#parts;
-    const sinceMs = clock.monotonicMs();
-    if (sinceMs < link.notBeforeMs || link.early.length === EARLY_MAX) return;
+    if (clock.monotonicMs() < link.notBeforeMs || link.early.length === EARLY_MAX) return;
     if (link.early.push(message) > 1) return;
     const forget = (): void => {
-      if (link.open !== undefined) this.#borrowers.delete(link.open.connection);
-      link.open = undefined;
+      if (link.connection !== undefined) {
+        this.#borrowers.delete(link.connection);
+        this.#keepAlive.forget(link.connection);
+      }
+      link.connection = undefined;
       link.early.length = 0;
       link.notBeforeMs = clock.monotonicMs() + PAUSE_MS;
     };
-    const onFrame = (): void => link.open?.keepAlive.answered();
+    const isCurrent = (): boolean => !this.#isClosed && this.#links.get(peer) === link;
+    let silence: Silence = { ticks: 0 };
+    const onFrame = (): void => void (silence.ticks = 0);
     transport.connect(link.address, { onFrame, onClose: forget }).then(
       (connection) => {
-        const nowMs = clock.monotonicMs();
-        link.open = { connection, keepAlive: new KeepAlive(nowMs, nowMs - sinceMs) };
-        if (this.#isClosed || this.#links.get(peer) !== link) connection.close();
-        else for (const each of link.early.splice(0)) this.send(peer, each);
+        link.connection = connection;
+        if (!isCurrent()) return connection.close();
+        silence = this.#keepAlive.watch(connection, () => isCurrent() && this.hangUp(peer));
+        for (const each of link.early.splice(0)) this.send(peer, each);
       },
       (error: unknown) => {
         forget();

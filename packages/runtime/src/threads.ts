@@ -27,11 +27,17 @@ export function resolveThreadOptions(options: ThreadOptions): Required<ThreadOpt
   return { name, entry, data, ...resolved };
 }
 
-/** Node's own pipe ends at the target's first error, and the thread then keeps all it prints. */
-function relay(source: Readable, target: Writable): void {
-  source.unpipe(target).resume().on('data', (chunk: Buffer) => {
-    if (!target.write(chunk, () => source.resume())) source.pause();
-  });
+/** What threads print. */
+const outputs = new WeakSet<Readable>();
+
+function dropOutput(source: Readable): void {
+  if (outputs.has(source)) source.resume();
+}
+
+/** Node's pipe ends at the target's first error, and the thread would then keep all it prints. */
+function outlive(target: Writable, source: Readable): void {
+  outputs.add(source);
+  target.off('unpipe', dropOutput).on('unpipe', dropOutput);
 }
 
 function start(options: ThreadOptions, handler: ThreadHandler): Thread {
@@ -45,8 +51,8 @@ function start(options: ThreadOptions, handler: ThreadHandler): Thread {
       maxYoungGenerationSizeMb: youngHeapMiB,
     },
   });
-  relay(worker.stdout, process.stdout);
-  relay(worker.stderr, process.stderr);
+  outlive(process.stdout, worker.stdout);
+  outlive(process.stderr, worker.stderr);
   const id = worker.threadId;
   let ended = false;
   worker.on('message', (message: unknown) => handler.onMessage(message));

@@ -3,6 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClusterOperation, Consensus } from '../contract.js';
 import { FailingStorage } from '../fixtures/failing-storage.js';
 import { ClusterMachines, MEASURED } from '../fixtures/cluster-machines.js';
+import { swimPresets } from '../membership/options.js';
 import { MessageLinks } from '../message-links.js';
 import { requiresConsensus } from '../operations.js';
 import type { ClusterNode } from './cluster-node.js';
@@ -463,8 +464,12 @@ it('nodes whose connections all fall silent make others, and nobody is removed',
   await machines.pass(Promise.all(nodes.map(({ consensus }) => consensus.read())), 1_000);
 });
 
-it('nodes that answer their pings keep their connections', async () => {
-  const { machines } = await started(['a', 'b', 'c']);
+it.each([
+  ['lan', 0], ['wan', 7_000],
+] as const)('nodes on a %s keep connections whose frames are %i ms late', async (network, ms) => {
+  const those = new ClusterMachines({ timings: swimPresets[network] });
+  const { machines } = await started(['a', 'b', 'c'], those);
+  machines.network.slow('b', ms);
   const hangUp = vi.spyOn(MessageLinks.prototype, 'hangUp');
   onTestFinished(() => hangUp.mockRestore());
   await machines.time.run(20_000);

@@ -9,6 +9,7 @@ import type { SwimNode } from '../membership/swim-node.js';
 import { MessageLinks } from '../message-links.js';
 import { raft } from '../raft/raft.js';
 import { RaftConsensus } from '../raft/raft-consensus.js';
+import { raftDefaults } from '../raft/raft-options.js';
 import type { RaftOptions } from '../raft/raft-options.js';
 import { AddressBook } from './address-book.js';
 import { ClusterNode } from './cluster-node.js';
@@ -147,6 +148,11 @@ function portOf(
   });
 }
 
+/** A pause that the network may make costs no connection. */
+function silenceMsOf({ timings }: ResolvedClusterOptions): number {
+  return Math.max(raftDefaults.silenceMs, timings.phi.pauseMs ?? 0);
+}
+
 interface RaftParts {
   readonly disk: NodeDisk;
   readonly port: Port;
@@ -155,15 +161,17 @@ interface RaftParts {
 }
 
 function ownRaft(
-  { id, storage, clock, timers, random, compaction, witness }: ResolvedClusterOptions,
+  options: ResolvedClusterOptions,
   { disk, port, swim, beforeSnapshot }: RaftParts,
 ): Promise<Consensus> {
+  const { id, storage, clock, timers, random, compaction, witness } = options;
   const { isFounder, joinedIndex, joinedEntry } = disk.record;
   return raft({
     ...compaction,
     id, joinedEntry, storage, clock, timers, random, witness, beforeSnapshot,
     founders: isFounder ? [id] : [],
     address: port.address,
+    silenceMs: silenceMsOf(options),
     ...othersOf(swim),
     // A later disk has joined at a later index, and none sees so many boots.
     earlierBoots: joinedIndex * BOOTS_PER_DISK,
@@ -183,7 +191,7 @@ async function givenConsensus(
 }
 
 async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Cluster> {
-  const { id, clock, random, storage, discovery } = options;
+  const { id, clock, timers, random, storage, discovery } = options;
   const endMs = clock.monotonicMs() + options.joinMs;
   const hasRaft = options.consensus === undefined;
   const disk = await NodeDisk.open({ ...options, hasRaft });
@@ -202,7 +210,8 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   let receiver: Receiver = { receive: () => undefined, failed: () => undefined };
   const links = new MessageLinks<ClusterMessage>({
     transport: port.service('cluster'),
-    clock,
+    clock, timers,
+    silenceMs: silenceMsOf(options),
     addressOf: (peer) => peer,
     encode: encodeMessage,
     decode: decodeMessage,

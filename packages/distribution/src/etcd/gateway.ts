@@ -255,6 +255,9 @@ export class Gateway {
 
   /** Goes on to the next endpoint with the same login: more of them would keep a slow etcd slow. */
   pass(endpoint: string): void {
+    // What has silenced one connection may have silenced those that wait, and each would be tried.
+    for (const { freeSockets } of [this.#http, this.#https])
+      for (const socket of Object.values(freeSockets).flat()) socket?.destroy();
     if (endpoint === this.endpoint) this.#at = (this.#at + 1) % this.#options.endpoints.length;
   }
 

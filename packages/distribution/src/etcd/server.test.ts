@@ -70,6 +70,19 @@ it('goes on until an endpoint answers', async () => {
   expect(gateway.endpoint).toBe(etcd);
 });
 
+it('after a call that is lost, no connection that has waited is tried', async () => {
+  const [seen, silenced] = [new Set<unknown>(), new Set<unknown>()];
+  const gateway = gatewayTo([await serve(({ socket }, response) => {
+    seen.add(socket);
+    if (silenced.has(socket)) for (const fire of waiting) fire();
+    else response.end('{}');
+  })]);
+  const ask = async (): Promise<string> => (await gateway.ask('GET', '/')).kind;
+  await Promise.all([ask(), ask(), ask()]);
+  for (const socket of seen) silenced.add(socket);
+  expect([silenced.size, await ask(), await ask()]).toEqual([3, 'lost', 'done']);
+});
+
 it('DISTRIBUTION_ETCD_UNREACHABLE: says of each endpoint why it is of no use', async () => {
   const silent = await silence();
   const busy = await answering({ '/version': [503, '<html>'] });

@@ -146,7 +146,8 @@ describe('a port', () => {
     const port = await open('a', { transport: memoryTransport({ network, frameBytesMax: 100 }) });
     const [codec, received] = [msgpackCodec(), [] as unknown[]];
     await new MessageLinks({
-      transport: port.service('s'), clock: time.clock, addressOf: () => undefined,
+      transport: port.service('s'), clock: time.clock, timers: time.timers, silenceMs: 3_000,
+      addressOf: () => undefined,
       encode: (message) => codec.encode(message), decode: (frame) => codec.decode(frame),
       receive: (message) => received.push(message),
     }).listen('a');

@@ -74,7 +74,7 @@ export class RaftConsensus implements Consensus {
   #stopped: DistributionError | undefined;
 
   constructor(options: ResolvedRaftOptions, { store, boot, close }: MemberDisk) {
-    const { id, random, transport, clock, addressOf } = options;
+    const { id, random, transport, clock, timers, silenceMs, addressOf } = options;
     const { stored } = store;
     this.#options = options;
     this.#closeDisk = close;
@@ -90,9 +90,9 @@ export class RaftConsensus implements Consensus {
     this.#submissions.begin({ node: id, boot });
     this.#configuration = stored.snapshot.configuration;
     this.#node = new RaftNode(nodeOptionsOf(options), stored);
-    this.#announcements = new Announcements(this.#node, options.timers, () => this.#work());
+    this.#announcements = new Announcements(this.#node, timers, () => this.#work());
     this.#links = new MessageLinks<GroupMessage>({
-      transport, clock, addressOf, encode: encodeMessage,
+      transport, clock, timers, silenceMs, addressOf, encode: encodeMessage,
       decode: (frame) => scrutinised(decodeMessage(frame), this.#node),
       receive: (message) => this.#receive(message),
     });

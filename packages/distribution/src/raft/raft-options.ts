@@ -1,5 +1,6 @@
 import type { Clock, Random, Storage, Timers, Transport } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
+import { BEAT_MS } from '../keep-alive.js';
 import {
   refuseUnknownKeys, requireFounders, requireGiven, requireInteger, requireText, withDefaults,
 } from '../options.js';
@@ -46,6 +47,12 @@ export interface RaftOptions {
    * @default 50
    */
   readonly tickMs?: number;
+  /**
+   * A connection on which a member has shown no sign of life for so long, and up to a second more,
+   * is replaced. A slow one is not: the signs do not wait behind what is sent.
+   * @default 3000
+   */
+  readonly silenceMs?: number;
   /**
    * How long a lease outlives its holder's last word. A holder knows itself within this time; the
    * others wait one and a half times as long (CLUSTER-C6), whatever their own is.
@@ -132,6 +139,7 @@ type Limits = Omit<
 
 export const raftDefaults: Readonly<Required<Limits>> = Object.freeze({
   tickMs: 50,
+  silenceMs: 3_000,
   leaseMs: 10_000,
   snapshotBytes: 32 * 1_024 * 1_024,
   snapshotEntries: 100_000,
@@ -178,6 +186,7 @@ export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   requireText('id', resolved.id, 128);
   requireFounders(resolved.founders);
   requireInteger('tickMs', tickMs, { min: 1, max: 60_000 });
+  requireInteger('silenceMs', resolved.silenceMs, { min: 2 * BEAT_MS, max: 2 ** 31 });
   // A lease lasts longer than it takes to find another leader.
   requireInteger('leaseMs', resolved.leaseMs, { min: 40 * tickMs, max: 2 ** 31 });
   requireInteger('snapshotBytes', resolved.snapshotBytes, { min: 1, max: 2 ** 31 });

@@ -86,7 +86,7 @@ describe('CLUSTER-C9: the simulation of clusters', { tags: 'long' }, () => {
   it('finds nodes that keep their silent connections, and passes those that do not', async () => {
     const seeds = [1, 2, 3, 4, 5];
     for (const seed of seeds) expect(await silenced(seed)).toEqual([]);
-    vi.spyOn(KeepAlive.prototype, 'isSilent').mockReturnValue(false);
+    vi.spyOn(KeepAlive.prototype, 'watch').mockReturnValue({ ticks: 0 });
     const found: string[] = [];
     for (const seed of seeds) found.push(...await silenced(seed));
     expect(found).toContainEqual(expect.stringMatching(/^window 1: /));

@@ -159,3 +159,12 @@ it('KEEP-ALIVE-1: an accepted connection gets beats until 15 minutes after a mes
   await time.run(1_000);
   expect(time.pending).toBe(0);
 });
+
+it('closes the connections that it has accepted when it is closed', async () => {
+  const { memory, links } = scene();
+  await links.listen('here');
+  const causes: unknown[] = [];
+  await memory.connect('here', { onFrame: () => undefined, onClose: (why) => causes.push(why) });
+  await links.close();
+  await expect.poll(() => causes).toEqual([undefined]);
+});

@@ -353,6 +353,11 @@ describe('CLUSTER-C7: raft()', () => {
       'commands (retainedMax) and 8388608 bytes (retainedBytesMax) goes in one frame');
   });
 
+  it('refuses a silenceMs that would end connections between two beats', async () => {
+    await expect(founded(['a'], { silenceMs: 1_999 }))
+      .rejects.toThrow(/^silenceMs is 1999, .*2000/);
+  });
+
   it('refuses a storage that another member has', async () => {
     const storage = memoryStorage();
     await founded(['a'], { storage });

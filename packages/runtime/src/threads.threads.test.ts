@@ -1,4 +1,5 @@
 import { execFile, spawn } from 'node:child_process';
+import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
@@ -146,6 +147,15 @@ describe('nodeThreads', () => {
     const program = fileURLToPath(new URL('print-from-thread.js', ENTRY));
     const { stdout } = await promisify(execFile)(process.execPath, [program]);
     expect(stdout).toBe('printed by a thread');
+  });
+
+  it('drops nothing of another stream that is taken off the output', async () => {
+    const options = { name: 'any', entry: new URL('data:text/javascript,'), data: undefined };
+    await new Promise((onExit, onError) =>
+      void nodeThreads().start(options, { onMessage: () => undefined, onError, onExit }));
+    const other = new PassThrough();
+    other.pipe(process.stdout);
+    expect(other.unpipe(process.stdout).isPaused()).toBe(true);
   });
 
   it.each(['stdout', 'stderr'] as const)('drops what threads print to closed %s', async (name) => {

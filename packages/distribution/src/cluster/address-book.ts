@@ -10,7 +10,7 @@ import { seal, unseal } from '../sealed.js';
 
 const FILE = 'cluster/addresses';
 /** More than there are voters, most of which must run for anybody to come back. */
-const ADDRESSES_MAX = 8;
+export const ADDRESSES_MAX = 8;
 
 /** See the file's header. */
 export class AddressBook {

@@ -13,6 +13,7 @@ import type { SwimEvent } from '../membership/roster.js';
 import { retransmitLimit } from '../membership/scales.js';
 import type { SwimNode } from '../membership/swim-node.js';
 import { voterCount } from '../raft/members.js';
+import { ADDRESSES_MAX } from './address-book.js';
 import { Admission } from './admission.js';
 import { Caretaker } from './caretaker.js';
 import type { Cluster } from './cluster.js';
@@ -67,7 +68,8 @@ export class ClusterNode implements Cluster {
       this.#onEnded = resolve;
     });
     this.#roll = new Roll((event) => {
-      parts.addressBook.note(this.#roll.list.filter(({ node }) => node.id !== options.id));
+      const known = this.#roll.first(ADDRESSES_MAX + 1); // one may be this node
+      parts.addressBook.note(known.filter(({ node }) => node.id !== options.id));
       const earlier = [...this.#listeners];
       for (const listener of earlier) if (this.#listeners.has(listener)) listener(event);
     });

@@ -41,6 +41,10 @@ interface Met {
   readonly address: string;
 }
 
+function byId(a: Met, b: Met): number {
+  return a.node.id < b.node.id ? -1 : 1;
+}
+
 /** The start of a node that an incarnation belongs to. */
 export function startOf(incarnation: number): number {
   return Math.floor(incarnation / INCARNATIONS_PER_START);
@@ -78,8 +82,18 @@ export class Roll {
 
   /** The members that were met, by their id. */
   get list(): readonly Met[] {
-    this.#list ??= [...this.#met.values()].toSorted((a, b) => (a.node.id < b.node.id ? -1 : 1));
+    this.#list ??= [...this.#met.values()].toSorted(byId);
     return this.#list;
+  }
+
+  /** The first so many that were met, by their id. Unlike `list`, it is cheap after each change. */
+  first(count: number): readonly Met[] {
+    const first: Met[] = [];
+    for (const met of this.#met.values()) {
+      if (first.length === count) break;
+      first.push(met);
+    }
+    return first.toSorted(byId);
   }
 
   isAlive(id: string): boolean {

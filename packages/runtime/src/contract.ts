@@ -234,6 +234,8 @@ export interface CodecExtension<T = unknown> {
  *   RUNTIME_FRAME_TOO_LARGE, before it is allocated.
  * TRANSPORT-3: `onClose` comes exactly once on each end and is the last call; its cause is
  *   `undefined` if either end called `close`.
+ * TRANSPORT-4: a receiver can tell a slow peer from a silent one: bytes that make no frame whole
+ *   are told by `onProgress`, unless the transport has every frame whole.
  */
 export interface Connection {
   /** The peer's address, for messages to people. */
@@ -268,6 +270,8 @@ export interface ConnectionHandler {
    * Transports that have every frame whole do not ask.
    */
   allocate?(length: number): Uint8Array | undefined;
+  /** More of a frame has come, and not all of it yet (TRANSPORT-4). */
+  onProgress?(): void;
   onClose(cause: Error | undefined): void;
 }
 

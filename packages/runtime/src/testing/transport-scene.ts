@@ -25,7 +25,7 @@ export interface ByteAccess {
   open(address: string): Promise<Duplex>;
   /** Does what a client does until it is accepted; gives the stream that carries its frames. */
   enter(stream: Duplex): Promise<Duplex>;
-  /** The beginning of a frame. */
+  /** The beginning of a frame, with some of its bytes. */
   readonly half: Uint8Array;
   /** What announces a frame over every limit. */
   readonly tooLarge: Uint8Array;
@@ -49,6 +49,9 @@ export class Peer {
   #connection: Connection | undefined;
   onFrame: (frame: Uint8Array) => void = (frame) => this.#record(frame);
   allocate: (length: number) => Uint8Array | undefined = () => undefined;
+  /** Calls of `onProgress`. */
+  progress = 0;
+  onProgress: () => void = () => void (this.progress += 1);
   onClose: (cause: Error | undefined) => void = (cause) => void this.closes.push(cause);
 
   get connection(): Connection {

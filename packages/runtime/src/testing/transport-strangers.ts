@@ -76,6 +76,10 @@ export const strangerCases: readonly ConformanceCase<TransportSubject>[] = [
     assert.equal(codeOf(cause), 'RUNTIME_CONNECTION_LOST');
     assert.deepEqual(server.frames, []);
   }),
+  withBytes('TRANSPORT-4: a part of a frame is told as progress', async (scene, bytes) => {
+    const { server } = await lastBytes(scene, bytes, bytes.half);
+    assert.ok(server.progress > 0);
+  }),
   withBytes('TRANSPORT-2: a frame is refused by its length alone', async (scene, bytes) => {
     const { server, cause } = await lastBytes(scene, bytes, bytes.tooLarge);
     assert.equal(codeOf(cause), 'RUNTIME_FRAME_TOO_LARGE');

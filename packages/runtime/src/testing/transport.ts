@@ -138,8 +138,8 @@ const memoryCases: readonly ConformanceCase<TransportSubject>[] = [
     await client.until(() => whole.length === 2);
     assert.deepEqual(whole, [true, true]);
   }),
-  withPair('TRANSPORT-1: a receiver need not have allocate', async (client, server) => {
-    Object.assign(server, { allocate: undefined });
+  withPair('TRANSPORT-1: allocate and onProgress are optional', async (client, server) => {
+    Object.assign(server, { allocate: undefined, onProgress: undefined });
     client.send('large '.repeat(40_000));
     await client.until(() => server.frames.length + server.closes.length > 0);
     assert.equal(server.frames[0]?.length, 240_000);

@@ -54,6 +54,7 @@ function found(
   const reader = new FrameReader(frameBytesMax, {
     onFrame: (frame) => void frames.push(nameOf(frame)),
     allocate,
+    onProgress: () => undefined,
     onEnd: (end) => void ends.push(end),
   });
   for (const chunk of chunks) reader.push(chunk);

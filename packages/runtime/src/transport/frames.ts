@@ -118,6 +118,7 @@ export interface FrameEvents {
   onFrame(frame: Uint8Array): void;
   /** As in `ConnectionHandler`. */
   allocate(length: number): Uint8Array | undefined;
+  onProgress(): void;
   onEnd(end: FramesEnd): void;
 }
 
@@ -152,7 +153,7 @@ export class FrameReader {
   advance(count: number): void {
     const frame = this.#frame;
     this.#frameFilled += count;
-    if (frame?.length !== this.#frameFilled) return;
+    if (frame?.length !== this.#frameFilled) return this.#events.onProgress();
     this.#frame = undefined;
     this.#headerFilled = 0;
     this.#events.onFrame(frame);

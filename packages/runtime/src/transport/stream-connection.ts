@@ -64,6 +64,7 @@ export class StreamConnection implements Connection {
     const reader = new FrameReader(frameBytesMax, {
       onFrame: (frame) => handler.onFrame(frame),
       allocate: (length) => handler.allocate?.(length),
+      onProgress: () => handler.onProgress?.(),
       onEnd: (end) => this.#takeEnd(end),
     });
     const close = (): void => handler.onClose(this.#cause());

@@ -82,7 +82,9 @@ class WsConnection implements Connection {
   }
 
   attach(handler: ConnectionHandler): void {
+    let hasMessage = false;
     this.#socket.on('message', (data: Buffer, isBinary: boolean) => {
+      hasMessage = true;
       if (this.#error !== undefined) return;
       if (isBinary) {
         handler.onFrame(new Uint8Array(data.buffer, data.byteOffset, data.byteLength));
@@ -94,8 +96,13 @@ class WsConnection implements Connection {
     });
     // Around the listener of ws, which tells of all messages of a read.
     let sinceMs = 0;
+    const endRead = (): void => {
+      if (!hasMessage && this.#socket.readyState === WebSocket.OPEN) handler.onProgress?.();
+      hasMessage = false;
+      endTurnIfLong(this.#socket, sinceMs);
+    };
     this.#stream()?.prependListener('data', () => void (sinceMs = performance.now()))
-      .on('data', () => endTurnIfLong(this.#socket, sinceMs))
+      .on('data', endRead)
       .on('error', (error) => void (this.#streamError ??= error))
       // A peer that ends its half without a close has begun none, and may never read the rest.
       .once('end', () => this.#expire());

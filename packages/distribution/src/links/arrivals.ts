@@ -99,6 +99,11 @@ export class Arrivals {
         if (sender === undefined) sender = this.#greet(connection, frame);
         else this.#take(sender, connection, frame);
       },
+      onProgress: () => {
+        if (sender?.connection !== connection) return;
+        sender.inbox.progress();
+        this.#acknowledgeLater(sender);
+      },
       onClose: () => {
         if (berth !== undefined) attachments.free(berth);
         patience.cancel();

@@ -41,6 +41,10 @@ export class Caller implements ConnectionHandler {
     else this.#waiting.push(() => this.#handler.onFrame(frame));
   }
 
+  onProgress(): void {
+    if (this.#waiting === undefined) this.#handler.onProgress?.();
+  }
+
   onClose(cause: Error | undefined): void {
     this.#left();
     if (this.#replied !== undefined) this.#replied('closed');

@@ -28,6 +28,8 @@ export class Inbox {
   #open: ReceivedBatch | undefined;
   #acknowledged = 0;
   #unacknowledgedBytes = 0;
+  /** Part of a frame has come since the last acknowledgement. */
+  #hasProgressed = false;
 
   constructor(id: SessionId, boot: number) {
     this.id = id;
@@ -45,9 +47,15 @@ export class Inbox {
       this.#received - this.#acknowledged >= UNACKNOWLEDGED.batches;
   }
 
+  /** Part of a frame has come: the sender is told the same again, and so knows that it is read. */
+  progress(): void {
+    this.#hasProgressed = true;
+  }
+
   /** What to tell the sender, or undefined if it knows. */
   acknowledge(): number | undefined {
-    if (this.#acknowledged === this.#received) return undefined;
+    if (this.#acknowledged === this.#received && !this.#hasProgressed) return undefined;
+    this.#hasProgressed = false;
     this.#acknowledged = this.#received;
     this.#unacknowledgedBytes = 0;
     return this.#received;

@@ -42,7 +42,8 @@ export class Link {
   readonly #home: LinkHome;
   readonly #outbox: Outbox;
   #phase: Phase = 'idle';
-  #phaseMs = 0;
+  /** When the phase began, or the node last answered in it. */
+  #heardMs = 0;
   #connection: Connection | undefined;
   #closed: (() => void) | undefined;
   /** When the first frame began to wait, or the last one arrived. */
@@ -122,9 +123,9 @@ export class Link {
   tick(nowMs: number): void {
     if (this.#outbox.count === 0) return;
     const { silenceMs } = this.#options;
-    const silentMs = nowMs - Math.max(this.#phaseMs, this.#progressMs);
+    const silentMs = nowMs - Math.max(this.#heardMs, this.#progressMs);
     const isSilent = this.#phase === 'open' && silentMs >= silenceMs;
-    const isUnanswered = this.#phase === 'greeting' && nowMs - this.#phaseMs >= GREETING_MS;
+    const isUnanswered = this.#phase === 'greeting' && nowMs - this.#heardMs >= GREETING_MS;
     if (isSilent || isUnanswered) this.#close();
     else if (this.#phase === 'idle') this.#connect();
   }
@@ -149,7 +150,7 @@ export class Link {
 
   #enter(phase: Phase): void {
     this.#phase = phase;
-    this.#phaseMs = this.#options.clock.monotonicMs();
+    this.#heardMs = this.#options.clock.monotonicMs();
   }
 
   #close(): void {
@@ -214,8 +215,9 @@ export class Link {
     // Who hears of an arrival may send at once.
     const settled = this.#pushed - this.#outbox.count;
     const isTrue = this.#phase === 'greeting' ? this.#begin(frame) : this.#acknowledge(frame);
+    this.#heardMs = this.#options.clock.monotonicMs();
     if (this.#pushed - this.#outbox.count > settled) {
-      this.#progressMs = this.#options.clock.monotonicMs();
+      this.#progressMs = this.#heardMs;
       this.#attempts = 0;
     }
     if (isTrue) this.write();

@@ -80,8 +80,7 @@ export interface LinksOptions {
    */
   readonly isFull?: (id: string) => boolean;
   /**
-   * A connection that acknowledges nothing for so long is replaced. Longer than a frame of the
-   * largest size takes.
+   * A connection on which no byte is known to have arrived for so long is replaced.
    * @default 15000
    */
   readonly silenceMs?: number;

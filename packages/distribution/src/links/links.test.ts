@@ -6,6 +6,7 @@ import type { MemoryNetwork } from '@ganglion/runtime';
 import type { Connection, Transport } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { afterEach, describe, expect, it } from 'vitest';
+import { slowTransport } from '../fixtures/slow-transport.js';
 import {
   decodeWelcome, encodeAcknowledgement, encodeBatch, encodeGreeting, encodeWelcome,
 } from './link-frames.js';
@@ -356,6 +357,20 @@ describe('CLUSTER-C8: links()', () => {
     expect([told.length, a.bufferedBytes('b')]).toEqual([1, 2 ** 22]);
     await pass(1_000);
     expect([told.length, a.bufferedBytes('b')]).toEqual([1, 0]);
+  });
+
+  it('keep a connection for a frame that takes longer than silenceMs, through ports', async () => {
+    const { network, time, told, start, pass } = linkScene();
+    const slow = slowTransport(memoryTransport({ network }), time.timers, 10);
+    const [a] = await Promise.all(['a', 'b'].map(async (id) => {
+      const parts = { id, address: id, cluster: 'c', timers: time.timers, random: seededRandom(1) };
+      const port = await openPort({ ...parts, transport: slow });
+      return start(id, { transport: port.service('s'), silenceMs: 1_000 });
+    }));
+    a?.send('b', new Uint8Array(100_000));
+    for (let seconds = 0; seconds < 12; seconds += 1) await pass(1_000);
+    expect([told.length, a?.bufferedBytes('b')]).toEqual([1, 0]);
+    expect(slow.counted.bytes).toBeLessThan(101_000);
   });
 
   it('try soon again after frames have arrived', async () => {

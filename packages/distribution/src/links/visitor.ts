@@ -65,6 +65,10 @@ export class Visitor implements ConnectionHandler {
     return this.#handler?.allocate?.(length);
   }
 
+  onProgress(): void {
+    if (this.#guest?.isSuperseded() === false) this.#handler?.onProgress?.();
+  }
+
   onClose(cause: Error | undefined): void {
     this.#patience.cancel();
     const fault = this.#handler?.isMalformed === true ? 'malformed' : cause && faultOf(cause);

@@ -11,7 +11,7 @@ import type { Connection, Timer, Timers } from '@ganglion/runtime/contract';
 import { sendOrClose } from './links/send-or-close.js';
 
 export const BEAT_MS = 1_000;
-/** A connection that was accepted and brings no message for so long may have been replaced. */
+/** A connection that was accepted and brings nothing for so long may have been replaced. */
 const UNUSED_MS = 900_000;
 const BEAT = new Uint8Array();
 

@@ -3,10 +3,11 @@ import type { ConnectionHandler } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 import { decode, encode, text } from './binary.js';
+import type { MessageLinksParts, Notices } from './message-links.js';
 import { MessageLinks } from './message-links.js';
 
 /** Links to two peers, whose frames wait until the test lets them leave. */
-function scene() {
+function scene(parts: Partial<MessageLinksParts<string>> = {}) {
   const memory = memoryTransport();
   const time = virtualTime();
   const waiting = { slow: [] as Uint8Array[], quick: [] as Uint8Array[] };
@@ -37,6 +38,7 @@ function scene() {
         };
       },
     },
+    ...parts,
   });
   const leave = (peer: keyof typeof waiting): string[] =>
     waiting[peer].splice(0).map((frame) => decode(text, frame));
@@ -167,4 +169,61 @@ it('closes the connections that it has accepted when it is closed', async () => 
   await memory.connect('here', { onFrame: () => undefined, onClose: (why) => causes.push(why) });
   await links.close();
   await expect.poll(() => causes).toEqual([undefined]);
+});
+
+const notices: Notices<string> =
+  { pauseMs: 50, to: (peer) => `! ${peer}`, is: (message) => message.startsWith('!') };
+
+it('NOTICE-1: a notice goes before a large message, and among many small ones', async () => {
+  const { time, links, leave } = scene({ notices });
+  links.send('quick', 'first');
+  await time.run(0);
+  for (const length of [9_000, 3_000, 3_000, 3_000, 3_000]) links.send('quick', 'x'.repeat(length));
+  expect(leave('quick').map((message) => (message[0] === 'x' ? message.length : message)))
+    .toEqual(['first', '! quick', 9_000, 3_000, 3_000, '! quick', 3_000, 3_000]);
+});
+
+/** A connection that links have accepted, and what they have received of it. */
+async function acceptedScene() {
+  const memory = memoryTransport();
+  const seen = { messages: [] as string[], handlers: [] as ConnectionHandler[], isClosed: false };
+  const { time, links } = scene({
+    notices,
+    receive: (message) => void seen.messages.push(message),
+    transport: {
+      ...memory,
+      connect: (address, handler) => memory.connect(address, handler),
+      listen: (address, accept) => memory.listen(address, (connection) => {
+        const handler = accept(connection);
+        seen.handlers.push(handler);
+        return handler;
+      }),
+    },
+  });
+  await links.listen('here');
+  await memory.connect('here', { onFrame: () => undefined, onClose: () => (seen.isClosed = true) });
+  await expect.poll(() => seen.handlers).toHaveLength(1);
+  const handler = seen.handlers[0] as ConnectionHandler;
+  const trickle = async (times: number, pauseMs: number): Promise<void> => {
+    for (let count = 0; count < times; count += 1) {
+      await time.run(pauseMs);
+      handler.onProgress?.();
+    }
+  };
+  return { seen, trickle, bring: (message: string) => handler.onFrame(encode(text, message)) };
+}
+
+it('NOTICE-1: it is received again, with pauses, while the next frame comes', async () => {
+  const { seen, trickle, bring } = await acceptedScene();
+  bring('!');
+  await trickle(10, 10);
+  bring('large');
+  await trickle(10, 10);
+  expect(seen.messages).toEqual(['!', '!', '!', 'large']);
+});
+
+it('KEEP-ALIVE-1: an accepted connection stays while a frame comes, however long', async () => {
+  const { seen, trickle } = await acceptedScene();
+  await trickle(3, 800_000);
+  expect(seen.isClosed).toBe(false);
 });

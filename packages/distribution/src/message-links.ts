@@ -2,6 +2,9 @@
  * Connections to peers that are sent messages: one to each, made when there is something to send,
  * and anew after it has fallen silent (keep-alive.ts). What cannot be sent is lost; whoever sends
  * it sends again what matters.
+ *
+ * NOTICE-1: what is sent holds up what is behind it, signs of life too. So a notice goes before
+ *   each few kilobytes, and is received again while the frame behind it comes (decision 0070).
  */
 import { RuntimeError } from '@ganglion/runtime';
 import type { Clock, Connection, Listener, Timers, Transport } from '@ganglion/runtime/contract';
@@ -9,6 +12,14 @@ import { ByteWriter } from './binary.js';
 import type { Silence } from './keep-alive.js';
 import { KeepAlive } from './keep-alive.js';
 import type { ServiceHandler } from './links/visitor.js';
+
+/** Messages that say no more than that their sender is there (NOTICE-1). */
+export interface Notices<Message> {
+  /** Of one connection, no two are received within so long. */
+  readonly pauseMs: number;
+  to(peer: string): Message;
+  is(message: Message): boolean;
+}
 
 export interface MessageLinksParts<Message> {
   readonly transport: Transport;
@@ -23,6 +34,8 @@ export interface MessageLinksParts<Message> {
   /** Throws a RuntimeError for a frame that is no message; that closes its connection. */
   readonly decode: (frame: Uint8Array) => Message;
   readonly receive: (message: Message) => void;
+  /** Without them, a sender is not heard of while a large message comes. */
+  readonly notices?: Notices<Message>;
   /** A connection could not be made. */
   readonly failed?: (peer: string, error: unknown) => void;
 }
@@ -33,6 +46,8 @@ const PAUSE_MS = 100;
 const LINKS_MAX = 1_024;
 /** Messages that wait for one connection to be made. */
 const EARLY_MAX = 4;
+/** What goes without a notice: half a second's worth at 16 kB a second. */
+const UNNOTICED_BYTES_MAX = 8_192;
 
 interface Link<Message> {
   readonly address: string;
@@ -43,6 +58,16 @@ interface Link<Message> {
   notBeforeMs: number;
   /** Which use of any link was its last. */
   use: number;
+  /** Sent since the last notice. */
+  unnoticedBytes: number;
+}
+
+/** What is known of a connection that was accepted. */
+interface Arrival {
+  /** The last frame, if that was a notice. */
+  notice: Uint8Array | undefined;
+  /** No notice is received before. */
+  notBeforeMs: number;
 }
 
 /** See the file's header. */
@@ -66,14 +91,17 @@ export class MessageLinks<Message> {
   async listen(address: string): Promise<void> {
     this.#listener = await this.#parts.transport.listen(address, (connection) => {
       const silence = this.#keepAlive.answer(connection);
+      const arrival: Arrival = { notice: undefined, notBeforeMs: -Infinity };
+      const take = (frame: Uint8Array | undefined): void => {
+        silence.ticks = 0;
+        if (frame === undefined || handler.isMalformed || this.#take(frame, arrival)) return;
+        handler.isMalformed = true;
+        connection.close();
+      };
       const handler: ServiceHandler = {
         isMalformed: false,
-        onFrame: (frame) => {
-          silence.ticks = 0;
-          if (handler.isMalformed === true || this.#take(frame)) return;
-          handler.isMalformed = true;
-          connection.close();
-        },
+        onFrame: take,
+        onProgress: () => take(arrival.notice),
         onClose: () => this.#keepAlive.forget(connection),
       };
       return handler;
@@ -98,9 +126,16 @@ export class MessageLinks<Message> {
       this.#connect(peer, link, message);
       return;
     }
+    const { encode, notices } = this.#parts;
     try {
-      link.connection.send(frame ?? this.#encode(message));
+      const bytes = frame ?? this.#encode(message);
       this.#borrowers.add(link.connection);
+      link.unnoticedBytes += bytes.length;
+      if (notices !== undefined && link.unnoticedBytes > UNNOTICED_BYTES_MAX) {
+        link.unnoticedBytes = 0;
+        link.connection.send(encode(notices.to(peer), this.#writer));
+      }
+      link.connection.send(bytes);
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
     }
@@ -139,7 +174,9 @@ export class MessageLinks<Message> {
       return known;
     }
     known?.connection?.close();
-    const link = { address, connection: undefined, early: [], notBeforeMs: 0, use: this.#uses };
+    const link: Link<Message> = {
+      address, connection: undefined, early: [], notBeforeMs: 0, use: this.#uses, unnoticedBytes: 0,
+    };
     this.#links.set(peer, link);
     if (this.#links.size > LINKS_MAX) {
       const [oldest, { connection }] =
@@ -182,15 +219,23 @@ export class MessageLinks<Message> {
   }
 
   /** False for a frame that is no message. */
-  #take(frame: Uint8Array): boolean {
+  #take(frame: Uint8Array, arrival: Arrival): boolean {
+    const { clock, decode, notices, receive } = this.#parts;
     let message: Message;
     try {
-      message = this.#parts.decode(frame);
+      message = decode(frame);
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       return false;
     }
-    this.#parts.receive(message);
+    arrival.notice = undefined;
+    if (notices?.is(message) === true) {
+      const nowMs = clock.monotonicMs();
+      arrival.notice = frame;
+      if (nowMs < arrival.notBeforeMs) return true;
+      arrival.notBeforeMs = nowMs + notices.pauseMs;
+    }
+    receive(message);
     return true;
   }
 }

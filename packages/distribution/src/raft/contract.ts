@@ -85,6 +85,7 @@ export type RaftMessage = {
       readonly index: number;
       readonly indexTerm: number;
     }
+  /** Rounds count from 1; the answer to one of round 0 is a sign of life and no more. */
   | { readonly kind: 'heartbeat'; readonly committed: number; readonly round: number }
   | { readonly kind: 'heartbeatReply'; readonly round: number }
   /** For who would learn it from the next heartbeat otherwise; nobody answers it. */

@@ -9,11 +9,11 @@ const group = (voters: string, learners = '') =>
 /** That of a, who has just begun to lead. */
 function scene() {
   const electorate = new Electorate('a', () => true);
-  const hear = (ids: string, kind = 'appended'): void => {
-    for (const from of ids) electorate.hear({ kind, from } as RaftMessage);
+  const hear = (ids: string, kind = 'appended', index = 0): void => {
+    for (const from of ids) electorate.hear({ kind, from, index } as RaftMessage);
   };
-  const wait = (): void => {
-    for (let ticks = 0; ticks <= raftNodeDefaults.electionTicks; ticks += 1) electorate.tick(true);
+  const wait = (committed = 0, ticks = raftNodeDefaults.electionTicks + 1): void => {
+    for (let tick = 0; tick < ticks; tick += 1) electorate.tick({ role: 'leader', committed });
   };
   return { electorate, hear, wait };
 }
@@ -43,4 +43,26 @@ it('ELECTORATE-2: a voter is removed on fresh answers only, and a learner at onc
     expect(without('c')).toEqual(group('abd'));
     wait();
   }
+});
+
+it('ELECTORATE-3: learners vote once they have what was committed a while ago', () => {
+  const { electorate, hear, wait } = scene();
+  wait(5);
+  wait(9, 3);
+  hear('bc', 'appended', 4);
+  expect(electorate.promotion(group('a', 'bc'))).toBeUndefined();
+  hear('b', 'appended', 5);
+  expect(electorate.promotion(group('a', 'bc'))).toEqual(group('abc'));
+});
+
+it.for([
+  ['it was removed', (of: Electorate) => of.changed(group('a', 'c'))],
+  ['another has led', (of: Electorate) => of.tick({ role: 'follower', committed: 5 })],
+] as const)('ELECTORATE-3: what a member had does not count after %s', ([, happen]) => {
+  const { electorate, hear, wait } = scene();
+  wait(5);
+  hear('b', 'appended', 5);
+  happen(electorate);
+  hear('bc', 'heartbeatReply');
+  expect(electorate.promotion(group('a', 'bc'))).toBeUndefined();
 });

@@ -1,14 +1,16 @@
 /**
- * What a leader knows for the choice of voters: who has answered it lately.
+ * What a leader knows for the choice of voters: who has answered it lately, and has its log.
  *
  * ELECTORATE-1 (CLUSTER-C2): it never makes voters of whom most do not answer, such as members that
  *   were added and never started. They learn, and vote as soon as enough of them answer.
  * ELECTORATE-2: a removal that changes who votes waits until most of the new voters have answered
  *   after it was asked for. They may else be those of the group that have just died.
+ * ELECTORATE-3: who lacks what was committed an election's time ago counts as one who does not
+ *   answer, or commands would wait while it catches up (Ongaro's dissertation, section 4.2.1).
  */
 import type { MemberChange } from '../contract.js';
 import { isMajorityWithout, membersOf } from './configuration.js';
-import type { Configuration, RaftMessage } from './contract.js';
+import type { Configuration, RaftMessage, RaftStatus } from './contract.js';
 import { configurationAfter, voterCount } from './members.js';
 import { raftNodeDefaults } from './options.js';
 
@@ -20,6 +22,10 @@ export class Electorate {
   readonly #isAlive: (id: string) => boolean;
   /** Ticks since each member's last answer, as long as they are few. */
   readonly #silences = new Map<string, number>();
+  /** How far the log of each is known to go. */
+  readonly #reached = new Map<string, number>();
+  /** What was committed at each of the last ticks. */
+  readonly #commits: number[] = [];
   /** For which it has led the present members; until then one may not have been asked. */
   #ticks = 0;
   /** Who has answered since a removal was asked for; it begins anew when that is long ago. */
@@ -30,14 +36,19 @@ export class Electorate {
     this.#isAlive = isAlive;
   }
 
-  hear({ kind, from }: RaftMessage): void {
+  hear(message: RaftMessage): void {
+    const { kind, from } = message;
     if (kind !== 'heartbeatReply' && kind !== 'appended') return;
+    const index = kind === 'appended' ? message.index : 0;
+    this.#reached.set(from, Math.max(index, this.#reached.get(from) ?? 0));
     this.#silences.set(from, 0);
     this.#call?.answered.add(from);
   }
 
-  tick(isLeader: boolean): void {
-    this.#ticks = isLeader ? this.#ticks + 1 : 0;
+  tick({ role, committed }: Pick<RaftStatus, 'role' | 'committed'>): void {
+    this.#ticks = role === 'leader' ? this.#ticks + 1 : 0;
+    if (role !== 'leader') this.#reached.clear();
+    if (this.#commits.push(committed) > SILENT_TICKS) this.#commits.shift();
     if (this.#call !== undefined && ++this.#call.ticks > SILENT_TICKS) this.#call = undefined;
     for (const [id, ticks] of this.#silences) {
       if (ticks < SILENT_TICKS) this.#silences.set(id, ticks + 1);
@@ -45,8 +56,10 @@ export class Electorate {
     }
   }
 
-  /** The group has other members. */
-  changed(): void {
+  /** The group has other members. @param latest of the log, committed or not */
+  changed(latest: Configuration): void {
+    const members = membersOf(latest);
+    for (const id of this.#reached.keys()) if (!members.includes(id)) this.#reached.delete(id);
     this.#ticks = 0;
     this.#call = undefined;
   }
@@ -75,8 +88,9 @@ export class Electorate {
   }
 
   #choose(now: Configuration, change: MemberChange | undefined): Configuration {
+    const [committed = 0] = this.#commits;
     return configurationAfter(now, change, this.#leader, (id) =>
-      this.#silences.has(id) && this.#isAlive(id));
+      this.#silences.has(id) && (this.#reached.get(id) ?? 0) >= committed && this.#isAlive(id));
   }
 }
 

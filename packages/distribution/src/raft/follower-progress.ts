@@ -4,7 +4,7 @@
  * PROGRESS-1: the follower's log equals the leader's up to `match`, which is below `next`.
  * PROGRESS-2: a follower is probed with one message at a time until it has taken one, then it is
  *   streamed to, up to a bound. Whatever is lost shows when it answers a heartbeat or refuses.
- * PROGRESS-3: a snapshot goes again only when a heartbeat that was sent after it has been answered.
+ * PROGRESS-3: nothing is taken for lost until a heartbeat that was sent after it has been answered.
  *   Until then it may be on its way, and copies would make a slow link slower.
  */
 
@@ -17,8 +17,9 @@ export class FollowerProgress {
   /** Whether it has answered since the leader last counted. */
   isActive = true;
   #mode: 'probe' | 'stream' | 'snapshot' = 'probe';
-  /** Of the heartbeats behind a snapshot, until one of them is answered. */
-  #awaitedRound: number | undefined;
+  /** Of the heartbeats behind its last message, and the last that it has answered. */
+  #awaitedRound = 0;
+  #answeredRound = 0;
   /** A message is due although there may be no new entry. */
   #isDue = true;
   #isPaused = false;
@@ -37,8 +38,12 @@ export class FollowerProgress {
     return isFree && (this.#isDue || this.next <= last);
   }
 
-  /** Records a message of the entries from `next` to `last`, which may be none. */
-  sent(last: number): void {
+  /**
+   * Records a message of the entries from `next` to `last`, which may be none.
+   * @param round of the heartbeats from now on, above that of all before
+   */
+  sent(last: number, round: number): void {
+    this.#awaitedRound = round;
     this.#isDue = false;
     if (this.#mode !== 'stream') this.#isPaused = true;
     else if (last >= this.next) {
@@ -47,7 +52,7 @@ export class FollowerProgress {
     }
   }
 
-  /** @param round of the heartbeats from now on, above that of all before */
+  /** @param round as of `sent` */
   sentSnapshot(round: number): void {
     this.#awaitedRound = round;
     this.#mode = 'snapshot';
@@ -78,8 +83,8 @@ export class FollowerProgress {
   /** It has answered a heartbeat. @param last the leader's last index */
   answered(last: number, round: number): void {
     this.isActive = true;
-    if (round >= (this.#awaitedRound ?? 0)) this.#awaitedRound = undefined;
-    if (this.#mode === 'snapshot') return;
+    this.#answeredRound = Math.max(this.#answeredRound, round);
+    if (this.#mode === 'snapshot' || round < this.#awaitedRound) return;
     this.#isPaused = false;
     if (this.#inflight.length === this.#inflightMax) this.#inflight.shift();
     if (this.match < last) this.#isDue = true;
@@ -89,7 +94,7 @@ export class FollowerProgress {
   count(): boolean {
     const wasActive = this.isActive;
     this.isActive = false;
-    if (this.#mode === 'snapshot' && this.#awaitedRound === undefined) this.#probe();
+    if (this.#mode === 'snapshot' && this.#answeredRound >= this.#awaitedRound) this.#probe();
     return wasActive;
   }
 

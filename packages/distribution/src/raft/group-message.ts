@@ -5,11 +5,10 @@ import {
   bytes, count, decode, encode, flag, listOf, oneOf, optional, text,
 } from '../binary.js';
 import type { MemberChange } from '../contract.js';
-import type { RaftMessage } from './contract.js';
+import type { RaftMessage, RaftStatus } from './contract.js';
 import { commandForm, entryForm, snapshotForm } from './forms.js';
 import { inParts } from './in-parts.js';
 import { raftNodeDefaults } from './options.js';
-import { sizeOf } from './raft-log.js';
 
 /** Raft's messages, and what a leader is asked for. */
 export type GroupMessage =
@@ -22,19 +21,20 @@ export type GroupMessage =
       readonly change: MemberChange;
       /** Up to where its sender has applied the log, and found it not done. */
       readonly index: number;
-    }
-  /** A large answer to a fetch is right behind this (SOURCE-2). */
-  | { readonly kind: 'coming'; readonly from: string; readonly to: string; readonly bytes: number };
+    };
 
-/** Smaller answers to a fetch take less time than their receivers wait in any case. */
-const COMING_BYTES_MIN = 131_072;
+/**
+ * A heartbeat, or the answer to one, of round 0: it vouches for no entry, no read and no order, so
+ * it may come at any time and any number of times (NOTICE-1).
+ */
+export function noticeOf(from: string, to: string, { role, term }: RaftStatus): RaftMessage {
+  return role === 'leader'
+    ? { kind: 'heartbeat', from, to, term, committed: 0, round: 0 }
+    : { kind: 'heartbeatReply', from, to, term, round: 0 };
+}
 
-/** What has to go before a message, if anything. */
-export function noticeOf(message: RaftMessage): GroupMessage | undefined {
-  if (message.kind !== 'fetched') return undefined;
-  const { from, to, snapshot, entries } = message;
-  const size = entries.reduce((sum, entry) => sum + sizeOf(entry), snapshot?.data.length ?? 0);
-  return size < COMING_BYTES_MIN ? undefined : { kind: 'coming', from, to, bytes: size };
+export function isNotice(message: GroupMessage): boolean {
+  return (message.kind === 'heartbeat' || message.kind === 'heartbeatReply') && message.round === 0;
 }
 
 /** Of the commands in one message. In an entry, the smallest takes twice its bytes. */
@@ -85,7 +85,6 @@ const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
   },
   submit: { to: text, commands: listOf(bytes) },
   change: { to: text, change: changeForm, index: count },
-  coming: { from: text, to: text, bytes: count },
 });
 
 export function encodeMessage(message: GroupMessage, to?: ByteWriter): Uint8Array {

@@ -54,7 +54,8 @@ export class Leader {
   #announced = 0;
   #heartbeatTicks = 0;
   #countTicks = 0;
-  #round = 0;
+  /** Of heartbeats; it rises with each message of entries and each round of reads. */
+  #round = 1;
   #waitingReads: PendingRead[] = [];
   #rounds: ReadRound[] = [];
 
@@ -216,14 +217,14 @@ export class Leader {
     while (progress.wants(log.lastIndex)) {
       const previousIndex = progress.next - 1;
       const previousTerm = log.termOf(previousIndex);
+      this.#round += 1;
       if (previousTerm === undefined) {
-        this.#round += 1;
         progress.sentSnapshot(this.#round);
         send({ kind: 'snapshot', to: id, snapshot: log.snapshot });
         return;
       }
       const entries = log.slice(progress.next, log.lastIndex, options.appendBytesMax);
-      progress.sent(previousIndex + entries.length);
+      progress.sent(previousIndex + entries.length, this.#round);
       const { committed } = log;
       progress.told = Math.max(progress.told, Math.min(committed, previousIndex + entries.length));
       send({ kind: 'append', to: id, previousIndex, previousTerm, entries, committed });

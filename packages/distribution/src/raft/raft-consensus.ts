@@ -21,7 +21,7 @@ import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js'
 import { Electorate } from './electorate.js';
 import { commandForm, encodeGroup, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
-import { decodeMessage, encodeMessage, noticeOf, submitsOf } from './group-message.js';
+import { decodeMessage, encodeMessage, isNotice, noticeOf, submitsOf } from './group-message.js';
 import type { Effect } from './group-state.js';
 import { GroupState } from './group-state.js';
 import { HeldLeases } from './held-leases.js';
@@ -95,6 +95,9 @@ export class RaftConsensus implements Consensus {
       transport, clock, timers, silenceMs, addressOf, encode: encodeMessage,
       decode: (frame) => scrutinised(decodeMessage(frame), this.#node),
       receive: (message) => this.#receive(message),
+      notices: {
+        pauseMs: options.tickMs, to: (peer) => noticeOf(id, peer, this.#node.status), is: isNotice,
+      },
     });
     this.#driver = new RaftDriver({
       node: this.#node,
@@ -102,7 +105,7 @@ export class RaftConsensus implements Consensus {
       witness: options.witness,
       snapshotBytes: options.snapshotBytes,
       snapshotEntries: options.snapshotEntries,
-      send: (message) => this.#send(message),
+      send: (message) => this.#links.send(message.to, message),
       apply: (entries) => this.#applyAll(entries),
       restore: (snapshot) => this.#restore(snapshot),
       confirmed: ({ read, index }) => this.#reads.confirm(read, index, this.#applied),
@@ -205,7 +208,7 @@ export class RaftConsensus implements Consensus {
     else for (const expiry of this.#leaseWatch.expired(this.#state.claimants(), nowMs)) {
       attempt(() => this.#node.propose(encode(commandForm, expiry)));
     }
-    this.#electorate.tick(role === 'leader');
+    this.#electorate.tick(this.#node.status);
     if (role === 'leader') this.#reconfigure(this.#electorate.promotion(this.#configuration));
     for (const change of this.#changes.waiting) this.#requestChange(change);
     for (const read of this.#reads.tick(leader)) this.#ask(read);
@@ -253,12 +256,6 @@ export class RaftConsensus implements Consensus {
     if (source !== undefined) this.#node.fetch(source, isWaiting);
   }
 
-  #send(message: RaftMessage): void {
-    const notice = noticeOf(message);
-    if (notice !== undefined) this.#links.send(message.to, notice);
-    this.#links.send(message.to, message);
-  }
-
   #pass(leader: string, commands: readonly Uint8Array[]): void {
     if (commands.length === 0) return;
     const { id, transport } = this.#options;
@@ -287,7 +284,6 @@ export class RaftConsensus implements Consensus {
   #receive(message: GroupMessage): void {
     if (message.to !== this.#options.id || this.#stopped !== undefined) return;
     if (message.kind === 'change') this.#requestChange(message.change, message.index);
-    else if (message.kind === 'coming') this.#source.coming(message.from, message.bytes);
     else if (message.kind !== 'submit') this.#step(message);
     else if (this.#node.status.role === 'leader') {
       this.#node.announce(); // its sender is not to be spared what it waits for
@@ -301,6 +297,7 @@ export class RaftConsensus implements Consensus {
     if (loss !== undefined) return this.#end(loss);
     this.#node.step(message);
     this.#electorate.hear(message);
+    if (isNotice(message)) this.#source.coming(message.from);
     if (message.kind !== 'fetched') return;
     const hasMore = message.committed > this.#node.status.committed;
     this.#source.answered(message.from, message.leader !== undefined, hasMore);
@@ -319,7 +316,7 @@ export class RaftConsensus implements Consensus {
     if (entry.kind === 'configuration') {
       this.#configuration = entry.configuration;
       this.#announcements.isAwaited = true;
-      this.#electorate.changed();
+      this.#electorate.changed(this.#node.log.latest.configuration);
       this.#changes.settle(this.#configuration);
     } else if (entry.kind === 'command') {
       const command = decode(commandForm, entry.data);

@@ -124,7 +124,7 @@ describe('CLUSTER-C7: a leader', () => {
 
   it('§6.4: confirms no read before its first entry is committed', () => {
     const { node, hear } = candidate();
-    const answer = { kind: 'heartbeatReply', term: 3, round: 1 };
+    const answer = { kind: 'heartbeatReply', term: 3, round: 99 };
     hear(CONSENT);
     node.read(7);
     hear();

@@ -1,51 +1,93 @@
 import { seededRandom } from '@ganglion/runtime';
-import type { Transport } from '@ganglion/runtime/contract';
 import { SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
 import { expect, it, onTestFinished } from 'vitest';
+import type { Consensus } from '../contract.js';
 import { RaftMembers } from '../fixtures/raft-members.js';
+import { slowTransport } from '../fixtures/slow-transport.js';
+import type { RaftOptions } from './raft-options.js';
 
 const THREE = ['a', 'b', 'c'];
-const BYTES_PER_MS = 1_000;
+const BYTES_PER_MS = 200;
 const COMMAND_BYTES = 1_000_000;
 const COMMANDS = 6;
-
-it.for([
+const BYTES = COMMANDS * COMMAND_BYTES;
+const LOGS = [
   ['entries', {}],
-  ['a snapshot', { snapshotBytes: COMMANDS * COMMAND_BYTES, trailingEntries: 0 }],
-] as const)('SOURCE-2: an observer behind a slow link is sent %s once', async ([, options]) => {
+  ['a snapshot', { snapshotBytes: BYTES, trailingEntries: 0 }],
+] as const;
+
+function scene(options: Partial<RaftOptions>) {
   const time = virtualTime();
   const { clock, timers } = time;
   const network = new SimulatedNetwork({ timers, random: seededRandom(1), delayMsMax: 1 });
   const transport = network.transport('here');
-  const members = new RaftMembers({ founders: THREE, clock, timers, transport, ...options });
+  const terms = new Set<number>();
+  const members = new RaftMembers({
+    founders: THREE, contacts: () => THREE, clock, timers, transport, ...options,
+    witness: { began: () => undefined, stepped: ({ term }) => void terms.add(term) },
+  });
   onTestFinished(() => members.stopAll());
-  const [member] = await Promise.all(THREE.map((id) => members.start(id)));
-  for (let count = 0; count < COMMANDS; count++)
-    void member?.propose(new Uint8Array(COMMAND_BYTES));
-  await time.run(3_000);
-
-  const link = { bytes: 0, freeAtMs: 0 };
-  const slow: Transport = {
-    ...transport,
-    listen: (address, accept) => transport.listen(address, (connection) => {
-      const handler = accept(connection);
-      const onFrame = (frame: Uint8Array): void => {
-        const nowMs = clock.monotonicMs();
-        const copy = frame.slice();
-        link.bytes += frame.length;
-        link.freeAtMs = Math.max(link.freeAtMs, nowMs) + frame.length / BYTES_PER_MS;
-        timers.after(link.freeAtMs - nowMs, () => handler.onFrame(copy));
-      };
-      return { ...handler, onFrame };
-    }),
+  /** How long it takes; Infinity if that is over 100 s. */
+  const msOf = async (work: Promise<unknown>): Promise<number> => {
+    const sinceMs = clock.monotonicMs();
+    let ms = Infinity;
+    work.then(() => (ms = clock.monotonicMs() - sinceMs), () => undefined);
+    await time.run(100_000);
+    return ms;
   };
-  const observer =
-    await members.start('d', { founders: [], contacts: () => THREE, transport: slow });
-  let readAtMs = Infinity;
-  observer.read().then(() => (readAtMs = clock.monotonicMs()), () => undefined);
-  const dueMs = clock.monotonicMs() + COMMANDS * COMMAND_BYTES / BYTES_PER_MS;
-  await time.run(100_000);
+  return { time, members, terms, msOf, slow: slowTransport(transport, timers, BYTES_PER_MS) };
+}
+
+function proposeAll(member: Consensus | undefined): Promise<unknown> {
+  return Promise.all(
+    Array.from({ length: COMMANDS }, () => member?.propose(new Uint8Array(COMMAND_BYTES))));
+}
+
+it.for(LOGS)('SOURCE-2: an observer behind a slow link is sent %s once', async ([, options]) => {
+  const { members, msOf, slow } = scene(options);
+  const [member] = await Promise.all(THREE.map((id) => members.start(id)));
+  await msOf(proposeAll(member));
+  const observer = await members.start('d', { founders: [], transport: slow });
+  expect.soft(await msOf(observer.read())).toBeLessThan(BYTES / BYTES_PER_MS + 1_000);
   expect.soft(observer.status().committedIndex).toBe(COMMANDS);
-  expect.soft(link.bytes / (COMMANDS * COMMAND_BYTES)).toBeCloseTo(1, 1);
-  expect.soft(readAtMs - dueMs).toBeLessThan(1_000);
+  expect.soft(slow.counted.bytes / BYTES).toBeCloseTo(1, 1);
+});
+
+it.for(LOGS)('PROGRESS-3: a voter behind a slow link is sent %s once', async ([, options]) => {
+  const { members, msOf, slow } = scene(options);
+  const [member] = await Promise.all(['a', 'b'].map((id) => members.start(id)));
+  await msOf(proposeAll(member));
+  const voter = await members.start('c', { transport: slow });
+  expect.soft(await msOf(voter.read())).toBeLessThan(BYTES / BYTES_PER_MS + 2_000);
+  expect.soft(voter.status().committedIndex).toBe(COMMANDS);
+  expect.soft(slow.counted.bytes / BYTES).toBeCloseTo(1, 1);
+});
+
+it.for([
+  ['leader', 1],
+  ['follower', 2],
+] as const)('NOTICE-1: large commands of a %s cost no election', async ([role, ways]) => {
+  const { time, members, terms, msOf, slow } = scene({});
+  const two = await Promise.all(['a', 'b'].map((id) => members.start(id, { transport: slow })));
+  await time.run(3_000);
+  const before = [...terms];
+  const ms = await msOf(proposeAll(two.find((member) => member.status().role === role)));
+  expect.soft(ms).toBeLessThan(ways * BYTES / BYTES_PER_MS + 1_000);
+  expect.soft([...terms]).toEqual(before);
+  expect.soft(slow.counted.bytes / BYTES).toBeCloseTo(ways, 1);
+});
+
+it('ELECTORATE-3: commands do not wait for learners that catch up', async () => {
+  const { time, members, msOf, slow } = scene({ founders: [], contacts: () => [] });
+  const founder = await members.start('a', { founders: ['a'] });
+  await msOf(proposeAll(founder));
+  for (const add of ['b', 'c']) {
+    await members.start(add, { transport: slow });
+    void founder.changeMembers({ add });
+  }
+  await time.run(5_000);
+  expect(await msOf(founder.propose(new Uint8Array(1)))).toBeLessThan(100);
+  await members.stop('a');
+  const restarted = await members.start('a', { founders: ['a'], addressOf: () => undefined });
+  expect(await msOf(restarted.read()), 'the others vote by now').toBe(Infinity);
 });

@@ -1,6 +1,5 @@
 import { seededRandom } from '@ganglion/runtime';
 import { expect, it } from 'vitest';
-import { noticeOf } from './group-message.js';
 import { Source } from './source.js';
 
 const MEMBERS = ['a', 'b', 'c'];
@@ -71,42 +70,19 @@ it('SOURCE-1: asks only members while some answers know a leader', () => {
 });
 
 it('without contacts, asks another member while calls wait', () => {
-  const { source } = sourceOf([]);
+  const { source, pass } = sourceOf([]);
+  pass(10);
   expect(source.next(['own'], true)).toBeUndefined();
   expect(source.next(['own', 'a'], true)).toBe('a');
 });
 
-it('SOURCE-2: waits by the size of what is coming, for that one answer', () => {
+it('SOURCE-2: waits while bytes come of who was asked, and of no other', () => {
   const { source, pass } = sourceOf(['a']);
   source.next(MEMBERS, true);
-  source.coming('a', 2 ** 20);
-  source.coming('b', 2 ** 24);
-  const asked = [41, 1, 9, 1].map((ticks) => {
-    pass(ticks);
+  const asked = ['a', 'a', 'a', 'b'].map((from) => {
+    source.coming(from);
+    pass(9);
     return source.next(MEMBERS, true);
   });
-  expect(asked).toEqual([undefined, 'a', undefined, 'a']);
-});
-
-it('SOURCE-2: does not wait for a sender that is lost', () => {
-  const contacts = ['a'];
-  const { source, pass } = sourceOf(contacts);
-  source.next(MEMBERS, true);
-  source.coming('a', 2 ** 24);
-  pass(10);
-  contacts[0] = 'b';
-  expect(source.next(MEMBERS, true)).toBe('b');
-});
-
-it.for([[2 ** 50, 1], [2 ** 24, 9]] as const)('SOURCE-2: no wait is endless: %j', ([bytes, n]) => {
-  const { source, pass } = sourceOf(['a']);
-  source.next(MEMBERS, true);
-  for (let times = 0; times < n; times += 1) source.coming('a', bytes);
-  pass(2_100);
-  expect(source.next(MEMBERS, true)).toBe('a');
-});
-
-it('SOURCE-2: a small answer comes without a notice', () => {
-  const answer = { from: 'a', to: 'b', term: 1, leader: 'a', committed: 0, entries: [] };
-  expect(noticeOf({ ...answer, kind: 'fetched', snapshot: undefined })).toBeUndefined();
+  expect(asked).toEqual([undefined, undefined, undefined, 'a']);
 });

@@ -4,10 +4,6 @@ import type { Random } from '@ganglion/runtime/contract';
 const PAUSE_TICKS = 5;
 /** For an answer, until another node is asked. */
 const PATIENCE_TICKS = 10;
-/** The slowest way of a large answer that is waited for: 650 kB a second by default. */
-const TICK_BYTES_MIN = 32_768;
-/** No answer has more time than one of this size, whatever is said of it. */
-const COMING_BYTES_MAX = 2 ** 26;
 /** Answers in a row without a leader, after which any node is asked once. */
 const UNLED_MAX = 4;
 
@@ -23,8 +19,9 @@ export interface SourceParts {
  *
  * SOURCE-1: while the members know no leader, now and then any node is asked. The group may have
  *   gone on without those whom this node takes for it, and they may be asking each other.
- * SOURCE-2: an answer that is said to be coming has time by its size, as long as its sender is a
- *   contact. Another question would bring a copy, behind which all later answers wait.
+ * SOURCE-2: an answer is waited for as long as bytes of it come. Another question would bring a
+ *   copy, behind which all later answers wait. Nor does a member ask as soon as it starts: its
+ *   leader is about to send the same.
  */
 export class Source {
   readonly #parts: SourceParts;
@@ -32,10 +29,10 @@ export class Source {
   #isAnswered = true;
   /** There was more than one answer could hold. */
   #hasMore = false;
-  /** Since the last question. */
+  /** Since the last question, or the last bytes of its answer. */
   #ticks = PAUSE_TICKS;
-  /** For the answer to that question. */
-  #patience = PATIENCE_TICKS;
+  /** Since this node's start. */
+  #age = 0;
   /** Answers since one knew a leader. */
   #unled = 0;
 
@@ -45,6 +42,7 @@ export class Source {
 
   tick(): void {
     this.#ticks += 1;
+    this.#age += 1;
   }
 
   /**
@@ -56,10 +54,9 @@ export class Source {
     const isDue = this.#isAnswered
       ? isWaiting || this.#hasMore || this.#ticks >= PAUSE_TICKS
       : this.#ticks >= PATIENCE_TICKS;
-    if (!isDue) return undefined;
+    const isEarly = this.#age < PATIENCE_TICKS && members.includes(this.#parts.id);
+    if (!isDue || isEarly) return undefined;
     const known = this.#contacts(members, isWaiting);
-    const isComing = !this.#isAnswered && this.#ticks < this.#patience;
-    if (isComing && known.some((id) => id === this.#asked)) return undefined;
     const knownMembers = known.filter((id) => members.includes(id));
     const isInDoubt = this.#unled > 0 && this.#unled % UNLED_MAX === 0;
     const choice = knownMembers.length > 0 && !isInDoubt ? knownMembers : known;
@@ -68,14 +65,12 @@ export class Source {
     if (!isKept) this.#asked = choice[this.#parts.random.below(choice.length)];
     this.#isAnswered = false;
     this.#ticks = 0;
-    this.#patience = PATIENCE_TICKS;
     return this.#asked;
   }
 
-  /** A node has begun to send an answer of so many bytes. */
-  coming(from: string, bytes: number): void {
-    if (from !== this.#asked) return;
-    this.#patience = PATIENCE_TICKS + Math.min(bytes, COMING_BYTES_MAX) / TICK_BYTES_MIN;
+  /** Bytes of a node's are coming. */
+  coming(from: string): void {
+    if (from === this.#asked && !this.#isAnswered) this.#ticks = 0;
   }
 
   /**

@@ -45,6 +45,19 @@ describe('a node that starts again', () => {
     await machines.time.run(180_000);
     expect(accept).not.toHaveBeenCalled();
   });
+
+  it.each([
+    ['farm', [], 'DISTRIBUTION_NO_QUORUM'],
+    ['shop', [], 'DISTRIBUTION_NO_QUORUM'],
+    ['farm', ['b'], 'DISTRIBUTION_CLUSTER_DIFFERS'],
+  ])('ADDRESS-BOOK-1: meets a new %s, with the seeds %j: %s', async (cluster, list, code) => {
+    const { machines } = await started(['a', 'b', 'c']);
+    for (const id of ['a', 'b', 'c']) await machines.crash(id);
+    machines.replace('b');
+    await machines.pass(machines.join('b', { ...NONE, cluster, bootstrap: true }));
+    const joined = machines.join('a', { discovery: seeds(list), joinMs: 8_000 });
+    await expect(machines.pass(joined)).rejects.toMatchObject({ code });
+  });
 });
 
 it('a storage without a cluster has no use for the addresses that were left in it', async () => {

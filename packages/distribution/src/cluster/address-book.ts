@@ -3,7 +3,8 @@
  * founder has no seeds, and those of another may all be gone.
  *
  * ADDRESS-BOOK-1: it is a hint, and discovery is the authority (CLUSTER-C3). A file that cannot be
- *   read or written harms nothing, and a member does not ask there any more.
+ *   read or written harms nothing, nor does an address that has passed to another cluster; and a
+ *   member does not ask there any more.
  */
 import type { Storage } from '@ganglion/runtime/contract';
 import { seal, unseal } from '../sealed.js';

@@ -177,12 +177,12 @@ export class ClusterNode implements Cluster {
   }
 
   /** No connection could be made. */
-  failed(_address: string, error: unknown): void {
+  failed(address: string, error: unknown): void {
     const cause = error instanceof Error ? error.cause : undefined;
     if (cause instanceof DistributionError && cause.code === 'DISTRIBUTION_JOIN_REFUSED') {
       if (this.#self === undefined) this.#comeback.reject(cause);
       else this.#letGo();
-    } else this.#comeback.failed(error);
+    } else this.#comeback.failed(address, error);
   }
 
   nodes(): readonly ClusterMember[] {

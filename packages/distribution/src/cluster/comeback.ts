@@ -52,10 +52,10 @@ export class Comeback {
   }
 
   /** No connection could be made. That ends nothing: in an upgrade, other members may answer. */
-  failed(error: unknown): void {
+  failed(address: string, error: unknown): void {
     this.#failure = error;
     const cause = error instanceof Error ? error.cause : undefined;
-    if (!(cause instanceof DistributionError)) return;
+    if (!(cause instanceof DistributionError) || this.#parts.seedList.isHint(address)) return;
     const atMs = this.#parts.options.clock.monotonicMs();
     this.#refusal = { error: new DistributionError(cause.code, textOf(error)), atMs };
   }

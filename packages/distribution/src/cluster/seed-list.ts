@@ -45,6 +45,11 @@ export class SeedList {
     return this.#remembered;
   }
 
+  /** True if it is remembered, and discovery has not given it. */
+  isHint(address: string): boolean {
+    return this.#remembered.includes(address) && !this.#found.includes(address);
+  }
+
   /** Where members were before this start (address-book.ts); none, once it is a member itself. */
   remember(addresses: readonly string[]): void {
     this.#remembered = addresses;

@@ -2,13 +2,19 @@
 import { dns as byName, seedFile as inFile, seeds as inList } from '@ganglion/distribution';
 
 import { nodePart } from './part.js';
-import type { PartFactory } from './part.js';
+import type { NodePart, PartFactory } from './part.js';
 import { invalid, requireKnown } from './refusals.js';
 import { schemeOf } from './transport.js';
 
 /** A fixed list of addresses. */
 export const seeds: PartFactory<'discovery', readonly string[]> =
   nodePart('discovery', import.meta.url, 'seeds', inList);
+
+/** What is known before the start: a file may be corrected while a node waits. */
+export function fixedSeedsOf({ module, name, options }: NodePart<'discovery'>): readonly string[] {
+  const isList = module === import.meta.url && name === 'seeds' && Array.isArray(options);
+  return isList ? options.filter((seed) => typeof seed === 'string') : [];
+}
 
 /** All addresses of a name, with the scheme of this node's own. */
 export const dns: PartFactory<'discovery', { readonly host: string; readonly port: number }> =

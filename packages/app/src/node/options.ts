@@ -1,11 +1,11 @@
 /** What makes a node of a cluster: plain data, so that the control thread can be given it. */
 import type { ActorSystemOptions } from '@ganglion/actors';
 
-import { seeds } from './discovery.js';
+import { fixedSeedsOf, seeds } from './discovery.js';
 import { requirePart } from './part.js';
 import type { NodePart } from './part.js';
 import { invalid, requireKnown } from './refusals.js';
-import { transportFor } from './transport.js';
+import { requireScheme, transportFor } from './transport.js';
 
 /** How `createNode` makes a node. */
 export interface NodeOptions {
@@ -27,7 +27,7 @@ export interface NodeOptions {
    */
   readonly publicAddress?: string;
   /**
-   * Addresses of nodes to get to know the others by; some of them may be down.
+   * Addresses of nodes to get to know the others by, with the scheme of `listen`; some may be down.
    * @default none
    */
   readonly seeds?: readonly string[];
@@ -98,12 +98,10 @@ export function placeOf(options: NodeOptions): NodePlace {
   if (place.discovery !== undefined && addresses.length > 0) {
     throw invalid('discovery and seeds were both given');
   }
-  return {
-    bootstrap: false,
-    ...place,
-    transport: place.transport ?? transportFor(place.listen, { secretFile }),
-    discovery: place.discovery ?? seeds(addresses),
-  };
+  const transport = place.transport ?? transportFor(place.listen, { secretFile });
+  const discovery = place.discovery ?? seeds(addresses);
+  requireScheme(transport, place.listen, fixedSeedsOf(discovery));
+  return { bootstrap: false, ...place, transport, discovery };
 }
 
 /** With any of these mistakes a node would start, and fail far from the cause. */

@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import { parseNodeArguments } from '../cli/node-arguments.js';
+import { seeds } from './discovery.js';
 import { placeOf } from './options.js';
 import type { NodeOptions, NodePlace } from './options.js';
 import { makePart } from './part.js';
 import type { PartContext } from './part.js';
+import { tcp } from './transport.js';
 
 const transportOf = ({ transport, listen, publicAddress = listen }: NodePlace) =>
   makePart(transport, { listen, publicAddress } as PartContext);
@@ -58,6 +60,22 @@ it.each([
     code: 'RUNTIME_TRANSPORT_ADDRESS',
     message: `${address} is not tcp://host:port with a port up to 65535`,
   });
+});
+
+it.each([
+  [{ seeds: ['tcp://b:1', 'ws://c:1'] }, 'ws://c:1'],
+  [{ seeds: ['b:1'], transport: tcp() }, 'b:1'],
+  [{ discovery: seeds(['wss://ada:hunter2@b:1']) }, 'wss://…@b:1'],
+])('APP_OPTION_INVALID: a seed of another scheme is not tried: %#', (given, shown) => {
+  const message = `the seed ${shown} and listen tcp://127.0.0.1:1 must have one scheme`;
+  expect(() => placeOf({ ...node('tcp://127.0.0.1:1'), ...given }))
+    .toThrow(expect.objectContaining({ code: 'APP_OPTION_INVALID', message }));
+});
+
+it("a transport of one's own has the addresses that it likes", () => {
+  const transport = { ...tcp(), module: 'file:///r/both.js' };
+  expect(placeOf({ ...node('tcp://127.0.0.1:1'), transport, seeds: ['ws://b:1'] }).discovery)
+    .toEqual(seeds(['ws://b:1']));
 });
 
 it('port 0 is no public one', () => {

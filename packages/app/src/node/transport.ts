@@ -94,6 +94,22 @@ export const unix: PartFactory<'transport', SocketTransportOptions> = nodePart(
     throw invalid('a Unix socket takes no secret: who may write to its file may connect');
   });
 
+/**
+ * These transports connect within one scheme; one from outside may know more.
+ * @throws AppError APP_OPTION_INVALID
+ */
+export function requireScheme(
+  { module }: NodePart<'transport'>,
+  listen: string,
+  seeds: readonly string[],
+): void {
+  const scheme = schemeOf(listen);
+  const other = seeds.find((seed) => schemeOf(seed) !== scheme);
+  if (other === undefined || module !== import.meta.url) return;
+  throw invalid(
+    `the seed ${withoutLogin(other)} and listen ${withoutLogin(listen)} must have one scheme`);
+}
+
 const BY_SCHEME = new Map([['tcp', tcp], ['unix', unix], ['ws', ws], ['wss', ws]]);
 
 /** The transport that an address asks for. @throws AppError APP_OPTION_INVALID */

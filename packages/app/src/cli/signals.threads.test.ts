@@ -133,6 +133,23 @@ it('a member that is not ready yet leaves at `kill`', async () => {
   await says('node b has left the cluster');
 });
 
+it('and so does one that was let in, and has yet to open its log', async () => {
+  const founder = node('export function start() {}');
+  await founder.says('ready');
+  const [seed] = /tcp:\S+/.exec(founder.text()) ?? [];
+  const { says, end } = node(`
+    import { mkdirSync, watch } from 'node:fs';
+    mkdirSync('nodes/b', { recursive: true });
+    const watcher = watch('nodes/b', (_, name) => {
+      if (name !== 'raft') return;
+      watcher.close();
+      process.kill(process.pid, 'SIGTERM');
+    });
+    export function start() {}`, ['--id=b', `--join=${seed}`]);
+  await expect.poll(end).toBe(0);
+  await says('node b has left the cluster');
+});
+
 it('Ctrl-C ends a node that waits for its seeds', async () => {
   const how = ['--id=b', '--join=tcp://127.0.0.1:1'];
   const { child, says, end } = node('export function start() {}', how);

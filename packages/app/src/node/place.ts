@@ -29,6 +29,7 @@ export const place: ActorCluster = cluster(import.meta.url, 'place', async (comp
     discovery: await makePart(node.discovery, context),
     bootstrap: node.bootstrap,
     onWaiting: (text) => emit({ kind: 'joining', text }),
+    onAdmitted: (address) => emit({ kind: 'listening', address }),
     storage,
     gpus,
     probe: await nodeLoadProbe({ clock, readGpuUsage }),
@@ -36,6 +37,5 @@ export const place: ActorCluster = cluster(import.meta.url, 'place', async (comp
     timers,
     random,
   });
-  emit({ kind: 'listening', address: member.port.address });
   return seatIn(member, components, root);
 });

@@ -190,6 +190,15 @@ async function givenConsensus(
   return inTime(options.consensus({ id, cluster: clusterId, founders }), options, endMs);
 }
 
+function once(tell: () => void): () => void {
+  let isTold = false;
+  return () => {
+    if (isTold) return;
+    isTold = true;
+    tell();
+  };
+}
+
 async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Cluster> {
   const { id, clock, timers, random, storage, discovery } = options;
   const endMs = clock.monotonicMs() + options.joinMs;
@@ -223,9 +232,10 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
   const send = (peer: string, message: ClusterMessage): void => links.send(peer, message);
   const seedList = new SeedList(discovery, address, clock);
   if (!isNew) seedList.remember(await addressBook.load());
+  const admitted = once(() => options.onAdmitted(port.address));
   const entrance = new Entrance({
     ...options, endMs, disk, address, seedList, send, founders: foundersOf(options.bootstrap),
-    hangUp: (peer) => links.hangUp(peer),
+    admitted, hangUp: (peer) => links.hangUp(peer),
   });
   receiver = entrance;
   const snapshot = isNew ? await entrance.pass() : undefined;
@@ -243,7 +253,7 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
     options: { ...options, address, votersMax },
     cluster: disk.record.clusterId,
     start: disk.start,
-    joinedIndex, port, swim, consensus, shared, seedList, addressBook, send,
+    joinedIndex, port, swim, consensus, shared, seedList, addressBook, send, admitted,
     sendAll: (peers, message) => links.sendAll(peers, message),
     ...partingFrom(log),
     close: () => ends.run(),

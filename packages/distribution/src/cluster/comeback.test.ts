@@ -157,6 +157,15 @@ it('one that is not taken in within joinMs says so', async () => {
     .rejects.toThrow('after 4000 ms no leader of the cluster shop has taken b into its group');
 });
 
+it('a node tells once that it was let in: as a founder, as a new one, and again', async () => {
+  const onAdmitted = vi.fn<(address: string) => void>();
+  const machines = new ClusterMachines({ onAdmitted });
+  await machines.pass(machines.join('a', { bootstrap: true }));
+  await machines.pass((await machines.pass(machines.join('b'))).leave());
+  await machines.pass(machines.join('b'));
+  expect(onAdmitted.mock.calls).toEqual([['a'], ['b'], ['b']]);
+});
+
 it('many that join at once do not wait for a tick each', async () => {
   const timings = { ...swimPresets.local, gossipIntervalMs: 500 };
   const machines = await withGrowingGroup(1, { timings, joinMs: 4_000 });

@@ -43,6 +43,7 @@ export class Comeback {
   resolve(): void {
     const settle = this.#settle;
     if (settle === undefined) return;
+    this.#parts.admitted();
     if (this.#parts.options.consensus === undefined) settle.resolve();
     else this.#enterGroup().then(settle.resolve, settle.reject);
   }

@@ -30,6 +30,8 @@ export interface EntranceParts {
   readonly endMs: number;
   readonly joinMs: number;
   readonly onWaiting: (reason: string) => void;
+  /** As in `ClusterNodeParts`. */
+  readonly admitted: () => void;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -123,6 +125,7 @@ export class Entrance {
       this.#earlierStarts = Math.max(this.#earlierStarts, message.starts);
     } else if (message.kind === 'joined' && message.boot === boot) {
       this.#joined = message;
+      this.#parts.admitted();
     } else if (message.kind === 'refused' && message.boot === boot) {
       this.#error = new DistributionError('DISTRIBUTION_JOIN_REFUSED', message.reason);
     }

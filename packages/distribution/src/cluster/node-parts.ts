@@ -25,6 +25,8 @@ export interface ClusterNodeParts {
   readonly addressBook: AddressBook;
   readonly send: (address: string, message: ClusterMessage) => void;
   readonly sendAll: (addresses: readonly string[], message: ClusterMessage) => void;
+  /** This start was let in; it may hear so more than once. */
+  readonly admitted: () => void;
   /** Gives up its places among those who wait for leases; resolves when that is decided. */
   readonly withdraw: () => Promise<unknown> | undefined;
   /** Whether the others may be unable to decide without this node's vote. */

@@ -100,6 +100,12 @@ export interface ClusterOptions {
    */
   readonly onWaiting?: (reason: string) => void;
   /**
+   * Told once, with the address as it was bound, when this node hears that it was let in. That is
+   * before `joinCluster` settles: a process that ends from then on is missed by the others.
+   * @default nobody is
+   */
+  readonly onAdmitted?: (address: string) => void;
+  /**
    * Without a leader for so long, what needs a decision is rejected (CLUSTER-C5).
    * @default 10000
    */
@@ -137,7 +143,7 @@ export interface ClusterOptions {
 
 type Optional =
   'discovery' | 'bootstrap' | 'gpus' | 'timings' | 'loadMs' | 'joinMs' | 'quorumMs' | 'unmetMs' |
-  'votersMax' | 'compaction' | 'witness' | 'onWaiting' | 'reuseId';
+  'votersMax' | 'compaction' | 'witness' | 'onWaiting' | 'onAdmitted' | 'reuseId';
 
 export const clusterDefaults: Readonly<Required<Pick<ClusterOptions, Optional>>> = Object.freeze({
   discovery: seeds([]),
@@ -148,6 +154,7 @@ export const clusterDefaults: Readonly<Required<Pick<ClusterOptions, Optional>>>
   loadMs: 2_000,
   joinMs: 60_000,
   onWaiting: () => undefined,
+  onAdmitted: () => undefined,
   quorumMs: 10_000,
   unmetMs: 60_000,
   votersMax: VOTERS_MAX,

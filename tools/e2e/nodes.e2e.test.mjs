@@ -96,6 +96,7 @@ test('a node with another secret is told so while it tries, and is counted', LON
   await b.waitForOutput('stdout', 'no member of the cluster ganglion has answered within 3000 ms');
   await b.waitForOutput('stdout', 'do both ends have the same secret');
   await a.waitForOutput('stdout', 'refused    a connection was closed: credential (');
+  await a.waitForOutput('stdout', ' so far), with 127.0.0.1:');
   for (const { child, ended } of [a, b]) {
     child.kill('SIGKILL');
     expect((await ended).stdout).not.toMatch(/is alive|rightright|wrongwrong/);

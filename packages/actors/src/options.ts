@@ -214,7 +214,8 @@ export function describeEvent(event: SystemEvent): string | undefined {
     case 'node':
       return event.state === 'alive' ? undefined : `node ${event.node} is ${event.state}`;
     case 'refused':
-      return `a connection was closed: ${event.reason} (${event.connections} so far)`;
+      return `a connection was closed: ${event.reason} (${event.connections} so far)` +
+        (event.peer === undefined ? '' : `, with ${event.peer}`);
     case 'joining':
     case 'warning':
     case 'ended':

@@ -296,6 +296,8 @@ export interface Listener {
   readonly address: string;
   /** Counts up while it listens. */
   readonly refusals: Refusals;
+  /** Who was refused last for each reason, as `Connection.remote`, if the transport knows. */
+  readonly refusedPeers?: Readonly<Partial<Record<keyof Refusals, string>>>;
   /** Resolves when no more connections are accepted; those that are open stay open. */
   close(): Promise<void>;
 }

@@ -103,7 +103,13 @@ export type SeatEvent =
   /** This node works, and somebody must act for it to go on: its certificate ends, for example. */
   | { readonly kind: 'warning'; readonly text: string }
   /** Connections that were closed for a reason since the start; at most once a second for each. */
-  | { readonly kind: 'refused'; readonly reason: string; readonly connections: number };
+  | {
+      readonly kind: 'refused';
+      readonly reason: string;
+      readonly connections: number;
+      /** Address of the other end of one since the last such event, if the transport knows it. */
+      readonly peer?: string | undefined;
+    };
 
 /** What a system gives to its seat. */
 export interface SeatComponents {

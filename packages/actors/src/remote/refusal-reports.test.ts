@@ -40,14 +40,21 @@ test('RECEPTION-3: a flood of malformed frames is one event a second', async () 
 test('counts are told when they have risen, once a second, until that is cancelled', async () => {
   const time = virtualTime();
   const counts = { credential: 0, malformed: 0 };
+  const tallies = () => ({
+    credential: [[counts.credential, 'x']], malformed: [[2, 'y'], [counts.malformed, 'z']],
+  } as const);
   const told: unknown[] = [];
-  const reports = reportRefusals(time.timers, () => counts, (...each) => void told.push(each));
+  const reports = reportRefusals(time.timers, tallies, (...each) => void told.push(each));
   for (const credential of [5, 5, 7]) {
     counts.credential = credential;
     await time.run(1_000);
   }
-  reports.cancel();
   counts.malformed = 1;
+  await time.run(1_000);
+  reports.cancel();
+  counts.malformed = 2;
   await time.run(5_000);
-  expect(told).toEqual([['credential', 5], ['credential', 7]]);
+  expect(told).toEqual([
+    ['credential', 5, 'x'], ['malformed', 2, 'y'], ['credential', 7, 'x'], ['malformed', 3, 'z'],
+  ]);
 });

@@ -65,8 +65,8 @@ class MemberSeat implements ClusterSeat {
       },
     });
     this.#links = opened;
-    this.#reports = reportRefusals(timers, () => refusalsOf(port, opened), (reason, connections) =>
-      emit({ kind: 'refused', reason, connections }));
+    this.#reports = reportRefusals(timers, () => refusalsOf(port, opened),
+      (reason, connections, peer) => emit({ kind: 'refused', reason, connections, peer }));
     return this;
   }
 

@@ -39,7 +39,7 @@ interface Sender {
 
 /** What arrivals tell their node, beside frames. */
 export interface ArrivalEvents {
-  refused(reason: LinkRefusal): void;
+  refused(connection: Connection, reason: LinkRefusal): void;
   /** A node begins or goes on with a session. */
   met(greeting: Greeting): void;
   /** Before the frame that came with the receipt. */
@@ -211,7 +211,7 @@ export class Arrivals {
   }
 
   #refuse(connection: Connection, reason: LinkRefusal): void {
-    this.#events.refused(reason);
+    this.#events.refused(connection, reason);
     this.#dismiss(connection);
   }
 

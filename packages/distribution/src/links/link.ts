@@ -26,7 +26,7 @@ type Phase = 'idle' | 'connecting' | 'greeting' | 'open' | 'closing';
 /** What a link needs of its node. */
 export interface LinkHome {
   /** Counts an answer that was none. */
-  malformed(): void;
+  malformed(connection: Connection): void;
   /** What has arrived here from the other node. */
   receipt(): Receipt | undefined;
   /** The serial number of the next greeting. */
@@ -212,6 +212,7 @@ export class Link {
 
   #take(frame: Uint8Array): void {
     if (this.#phase !== 'greeting' && this.#phase !== 'open') return;
+    const connection = this.#connection as Connection; // these phases have one
     // Who hears of an arrival may send at once.
     const settled = this.#pushed - this.#outbox.count;
     const isTrue = this.#phase === 'greeting' ? this.#begin(frame) : this.#acknowledge(frame);
@@ -222,7 +223,7 @@ export class Link {
     }
     if (isTrue) this.write();
     else {
-      this.#home.malformed();
+      this.#home.malformed(connection);
       this.#close();
     }
   }

@@ -583,6 +583,7 @@ describe('CLUSTER-C8: links() close and count a connection', () => {
     await pass(10);
     expect(a.refusals).toMatchObject({ [reason]: 1 });
     expect(Object.values(a.refusals).reduce((sum, count) => sum + count)).toBe(1);
+    expect(a.refusedPeers).toEqual({ [reason]: 'memory client 1' });
     expect([peer.closes, told.length]).toEqual([1, arrived]);
   });
 

@@ -11,7 +11,7 @@
  * which frames it has, and the sender goes on after them. When the receiver has started again the
  * session is over, and what was for it comes back.
  */
-import type { Listener, Timer } from '@ganglion/runtime/contract';
+import type { Connection, Listener, Timer } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import { requireBytes, requireText } from '../options.js';
 import type { LinkRefusal } from './arrivals.js';
@@ -52,6 +52,8 @@ export interface Links {
   refuse(from: string): void;
   /** Connections that were closed for what came over them, by reason. */
   readonly refusals: Readonly<Record<LinkRefusal, number>>;
+  /** The peer of the last of them for each reason, as `Connection.remote`. */
+  readonly refusedPeers: Readonly<Partial<Record<LinkRefusal, string>>>;
   /** Gives every node up; resolves when all that waited has come back. */
   stop(): Promise<void>;
 }
@@ -63,6 +65,7 @@ class NodeLinks implements Links {
   readonly refusals: Record<LinkRefusal, number> = {
     malformed: 0, replayed: 0, address: 0, boot: 0, stranger: 0, silence: 0, full: 0,
   };
+  readonly refusedPeers: Partial<Record<LinkRefusal, string>> = {};
   readonly #options: ResolvedLinksOptions;
   readonly #links = new Map<string, Link>();
   readonly #arrivals: Arrivals;
@@ -78,7 +81,7 @@ class NodeLinks implements Links {
   constructor(options: ResolvedLinksOptions) {
     this.#options = options;
     this.#arrivals = new Arrivals(options, {
-      refused: (reason) => this.#count(reason),
+      refused: (connection, reason) => this.#count(connection, reason),
       // Its earlier start does not answer any more, and may not have closed its connections.
       met: ({ from, boot }) => {
         if ((this.#links.get(from)?.boot ?? boot) < boot) this.forget(from);
@@ -152,8 +155,9 @@ class NodeLinks implements Links {
     await this.#listener?.close();
   }
 
-  #count(reason: LinkRefusal): void {
+  #count({ remote }: Connection, reason: LinkRefusal): void {
     this.refusals[reason] += 1;
+    this.refusedPeers[reason] = remote;
   }
 
   #begin(to: string): Link {
@@ -161,7 +165,7 @@ class NodeLinks implements Links {
     requireText('to', to, 128);
     if (this.#links.size >= nodesMax) this.#makeRoom();
     const link = new Link(to, this.#options, {
-      malformed: () => this.#count('malformed'),
+      malformed: (connection) => this.#count(connection, 'malformed'),
       receipt: () => this.#arrivals.receiptFor(to),
       nextSerial: () => (this.#greetings += 1),
     });

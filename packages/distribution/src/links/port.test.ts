@@ -98,6 +98,7 @@ describe('CLUSTER-C1: a port refuses, and says why, a node', () => {
       code: 'RUNTIME_CONNECTION_REFUSED', message, cause: { code },
     });
     expect(a.refusals).toMatchObject({ [reason]: 1 });
+    expect(a.refusedPeers).toEqual({ [reason]: 'memory client 1' });
     expect(accepted).toHaveLength(0);
   });
 

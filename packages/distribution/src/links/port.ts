@@ -25,6 +25,8 @@ import { resolvePortOptions } from './port-options.js';
 import type { Accept, Guest, PortFault } from './visitor.js';
 import { Visitor } from './visitor.js';
 
+type Peers = Partial<Record<keyof Refusals | PortRefusal | PortFault, string>>;
+
 /** See the file's header. */
 export interface Port {
   /** Where peers connect to, as it was bound. */
@@ -45,6 +47,8 @@ export interface Port {
   readonly refusals: Readonly<Record<PortRefusal, number>>;
   /** Accepted connections that ended badly. */
   readonly faults: Readonly<Record<PortFault, number>>;
+  /** The peer of the last connection for each reason of these three, if the transport knows. */
+  readonly refusedPeers: Readonly<Peers>;
   /** Ends the connections of all services; resolves when nobody listens any more. */
   close(): Promise<void>;
 }
@@ -68,6 +72,7 @@ class NodePort implements Port {
   readonly #token: number;
   readonly #services = new Map<string, Accept>();
   readonly #connections = new Set<Connection>();
+  readonly #peers: Peers = {};
   #listener: Listener | undefined;
   #isClosed = false;
 
@@ -84,18 +89,25 @@ class NodePort implements Port {
     return (this.#listener as Listener).refusals; // nobody has a port that was not opened
   }
 
+  get refusedPeers(): Peers {
+    return { ...this.#listener?.refusedPeers, ...this.#peers };
+  }
+
   async open(): Promise<this> {
     const { transport, address, timers, handshakeMs } = this.#options;
     const door = {
       timers,
       handshakeMs,
       admit: (hello: Uint8Array) => this.#admit(hello),
-      refused: (reason: PortRefusal) => {
+      refused: (connection: Connection, reason: PortRefusal) => {
         this.refusals[reason] += 1;
+        this.#peers[reason] = connection.remote;
       },
       left: (connection: Connection, fault: PortFault | undefined) => {
         this.#connections.delete(connection);
-        if (fault !== undefined) this.faults[fault] += 1;
+        if (fault === undefined) return;
+        this.faults[fault] += 1;
+        this.#peers[fault] = connection.remote;
       },
     };
     this.#listener = await transport.listen(address, (connection) => {

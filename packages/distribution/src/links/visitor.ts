@@ -34,7 +34,7 @@ export interface Doorkeeper {
   readonly handshakeMs: number;
   /** Who has said this hello, or what to answer instead. */
   admit(hello: Uint8Array): Guest | Answer;
-  refused(reason: PortRefusal): void;
+  refused(connection: Connection, reason: PortRefusal): void;
   left(connection: Connection, fault: PortFault | undefined): void;
 }
 
@@ -88,7 +88,7 @@ export class Visitor implements ConnectionHandler {
 
   #refuse(answer: Answer): void {
     this.#isRefused = true;
-    if (answer.refusal !== undefined) this.#door.refused(answer.refusal);
+    if (answer.refusal !== undefined) this.#door.refused(this.#connection, answer.refusal);
     if (sendOrClose(this.#connection, encodeAnswer(answer))) this.#connection.close();
   }
 }

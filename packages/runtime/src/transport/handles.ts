@@ -8,6 +8,9 @@ import type { Intake } from './intake.js';
 /** Where a socket of Node has what it reads and writes through. */
 const HANDLE = '_handle';
 
+/** Where a socket of TLS has the one that it encrypts for. */
+const PARENT = '_parent';
+
 /** A socket that is destroyed has no handle; on Windows `fd` is -1. */
 type Handled = Socket & { [HANDLE]?: { readonly fd?: number } | null };
 
@@ -23,6 +26,11 @@ export function takeOver(accepted: Handled, { onread }: Intake): Socket {
   socket.once('close', () => accepted.destroy());
   accepted.once('close', () => socket.destroy());
   return socket;
+}
+
+/** The accepted socket below one of TLS, which no longer knows its peer once it is destroyed. */
+export function plainOf(secured: Socket & { [PARENT]?: Socket | null }): Socket {
+  return secured[PARENT] ?? secured;
 }
 
 /**

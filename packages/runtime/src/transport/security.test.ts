@@ -70,6 +70,8 @@ describe.each(['tcp', 'ws'] as const)('security of %s', (kind) => {
     }[theirs] ?? /do both ends have valid certificates of one authority, or is it full\?$/);
     await expect.poll(() => listener.refusals, { interval: 1 })
       .toEqual({ credential: 0, full: 0, protocol: 0, unfinished: 0, [reason]: 1 });
+    expect(listener.refusedPeers)
+      .toEqual({ [reason]: expect.stringMatching(/^127\.0\.0\.1:\d+$/) });
     expect(server.frames).toBe(0);
   });
 });

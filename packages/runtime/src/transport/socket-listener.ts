@@ -19,6 +19,7 @@ import { RuntimeError } from '../errors.js';
 import { isMissing } from '../storage/files.js';
 import { withPort } from './addresses.js';
 import type { Place } from './addresses.js';
+import { plainOf } from './handles.js';
 import type { ResolvedOptions } from './options.js';
 import { noRefusals } from './refusals.js';
 import type { RefusalCounts } from './refusals.js';
@@ -72,6 +73,7 @@ function oldestOfBusiestHost(all: readonly HalfOpen[]): HalfOpen {
 /** See the file's header. */
 export class SocketListener implements Listener {
   readonly refusals: RefusalCounts = noRefusals();
+  readonly refusedPeers: Partial<Record<keyof Refusals, string>> = {};
   readonly #options: ResolvedOptions;
   readonly #server: Server;
   /** By their keys, the oldest first. */
@@ -95,7 +97,7 @@ export class SocketListener implements Listener {
     const server = createSecuredServer({ ...security.listening(), ...SOCKET });
     server.on('connection', (socket: Socket) => this.#begin(socket, undefined));
     server.on('tlsClientError', (error, socket) => {
-      this.refusals[handshakeRefusal(error, socket)] += 1;
+      this.#count(handshakeRefusal(error, socket), nameOf(plainOf(socket)));
     });
     server.on('secureConnection', (socket) => {
       socket.on('error', () => socket.destroy()); // TLS leaves that to us
@@ -186,6 +188,12 @@ export class SocketListener implements Listener {
   #drop(halfOpen: HalfOpen): void {
     if (this.#halfOpen.get(halfOpen.key) !== halfOpen) return;
     this.#halfOpen.delete(halfOpen.key);
-    if (halfOpen.reason !== undefined) this.refusals[halfOpen.reason] += 1;
+    if (halfOpen.reason !== undefined) this.#count(halfOpen.reason, halfOpen.name);
+  }
+
+  #count(reason: keyof Refusals, peer: string | undefined): void {
+    this.refusals[reason] += 1;
+    if (peer === undefined) delete this.refusedPeers[reason];
+    else this.refusedPeers[reason] = peer;
   }
 }

@@ -476,6 +476,20 @@ it.each([
   expect(hangUp).not.toHaveBeenCalled();
 });
 
+it.each([
+  ['lan', swimPresets.lan, 50],
+  ['wan', swimPresets.wan, 100],
+  ['slower network', { ...swimPresets.wan, probeIntervalMs: 90_000, probeTimeoutMs: 60_000 }, 250],
+])('nodes on a %s miss their leader after a time that suits it', async (_name, timings, tickMs) => {
+  const those = new ClusterMachines({ timings });
+  const { machines, nodes: [, b] } = await started(['a', 'b', 'c'], those);
+  await machines.crash('a');
+  await machines.time.run(8 * tickMs);
+  expect(b?.consensus.status().leader).toBe('a');
+  await machines.time.run(8 * tickMs);
+  expect(b?.consensus.status().leader).not.toBe('a');
+});
+
 it('a load that the others would refuse is not reported, and costs no connection', async () => {
   const { machines, nodes: [a] } = await started(['a']);
   const probe = { sample: async () => ({ ...MEASURED, gpuUsage: [35] }) };

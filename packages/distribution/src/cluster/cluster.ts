@@ -9,7 +9,7 @@ import type { SwimNode } from '../membership/swim-node.js';
 import { MessageLinks } from '../message-links.js';
 import { raft } from '../raft/raft.js';
 import { RaftConsensus } from '../raft/raft-consensus.js';
-import { raftDefaults } from '../raft/raft-options.js';
+import { LEASE_TICKS_MIN, raftDefaults } from '../raft/raft-options.js';
 import type { RaftOptions } from '../raft/raft-options.js';
 import { AddressBook } from './address-book.js';
 import { ClusterNode } from './cluster-node.js';
@@ -81,6 +81,8 @@ export interface Cluster {
 
 /** Starts and sessions of one disk in the log's group. */
 const BOOTS_PER_DISK = 65_536;
+/** Ticks of Raft in the time that a probe waits for its answer. */
+const PROBE_TIMEOUT_TICKS = 30;
 
 /** Ends what was begun, the last first; all of it, also if some fails. */
 class Ends {
@@ -153,6 +155,16 @@ function silenceMsOf({ timings }: ResolvedClusterOptions): number {
   return Math.max(raftDefaults.silenceMs, timings.phi.pauseMs ?? 0);
 }
 
+/**
+ * An election's time outlasts a segment that is sent again: a second with `wan`. A lease stays as
+ * long as it is, and that bounds the ticks.
+ */
+function tickMsOf({ timings }: ResolvedClusterOptions): number {
+  const { tickMs, leaseMs } = raftDefaults;
+  const wanted = Math.floor(timings.probeTimeoutMs / PROBE_TIMEOUT_TICKS);
+  return Math.min(Math.max(tickMs, wanted), leaseMs / LEASE_TICKS_MIN);
+}
+
 interface RaftParts {
   readonly disk: NodeDisk;
   readonly port: Port;
@@ -171,6 +183,7 @@ function ownRaft(
     id, joinedEntry, storage, clock, timers, random, witness, beforeSnapshot,
     founders: isFounder ? [id] : [],
     address: port.address,
+    tickMs: tickMsOf(options),
     silenceMs: silenceMsOf(options),
     ...othersOf(swim),
     // A later disk has joined at a later index, and none sees so many boots.

@@ -1,5 +1,5 @@
 /** Majorities of a configuration. */
-import type { Configuration } from './contract.js';
+import type { Configuration, RaftStatus } from './contract.js';
 
 /** An election that a node stands in. */
 export interface Election {
@@ -21,6 +21,12 @@ export function isMember(of: Configuration, id: string): boolean {
 
 export function isVoter({ voters, outgoing }: Configuration, id: string): boolean {
   return voters.includes(id) || outgoing.includes(id);
+}
+
+/** Of a node that does not lead. @param election that it stands in, if any */
+export function roleIn(of: Configuration, id: string, election?: Election): RaftStatus['role'] {
+  if (!isVoter(of, id)) return isMember(of, id) ? 'learner' : 'observer';
+  return election === undefined ? 'follower' : 'candidate';
 }
 
 /** The last index that a majority of every set of voters has reached. */

@@ -8,11 +8,15 @@
  * RAFT-3: a leader replaces nothing in its own log; a follower's log follows the leader's (§3.5).
  * RAFT-4: who is outside of the group takes what is committed from any node, and believes members
  *   only about the leader; a member believes only the leader itself.
+ * RAFT-5: of two that ask at once whether they would win, the one with the higher id gives way. Far
+ *   apart, both would else be told yes, and split the vote time after time.
  */
 import assert from 'node:assert/strict';
 import { DistributionError } from '../errors.js';
 import type { Election } from './configuration.js';
-import { isMajorityWithout, isMember, isVoter, membersOf, outcomeOf } from './configuration.js';
+import {
+  isMajorityWithout, isMember, isVoter, membersOf, outcomeOf, roleIn,
+} from './configuration.js';
 import type {
   ConfirmedRead, HardState, Letter, RaftMessage, RaftStatus, Ready, Snapshot, StoredState,
 } from './contract.js';
@@ -58,9 +62,10 @@ export class RaftNode {
   }
 
   get status(): RaftStatus {
-    const { committed, lastIndex } = this.#log;
+    const { committed, lastIndex, latest } = this.#log;
     const { term } = this.#hardState;
-    return { role: this.#role(), term, leader: this.#leaderId, committed, lastIndex };
+    const role = this.#leader ? 'leader' : roleIn(latest.configuration, this.id, this.#election);
+    return { role, term, leader: this.#leaderId, committed, lastIndex };
   }
 
   get log(): Pick<RaftLog, 'committed' | 'lastIndex' | 'latest' | 'termOf'> {
@@ -253,6 +258,7 @@ export class RaftNode {
       (lastTerm === this.#log.lastTerm && lastIndex >= this.#log.lastIndex);
     const isLongEnough = lastIndex >= this.#options.joinedEntry;
     const granted = isLongEnough && isRecent && (isFree || (pre && term > own));
+    if (granted && from < this.id && this.#election?.pre === true) this.#election = undefined;
     if (granted && !pre) {
       this.#hardState = { term: own, vote: from };
       this.#silence.end();
@@ -389,12 +395,5 @@ export class RaftNode {
 
   #isMember(): boolean {
     return isMember(this.#log.latest.configuration, this.id);
-  }
-
-  #role(): RaftStatus['role'] {
-    if (this.#leader !== undefined) return 'leader';
-    const votes = isVoter(this.#log.latest.configuration, this.id);
-    if (!votes) return this.#isMember() ? 'learner' : 'observer';
-    return this.#election === undefined ? 'follower' : 'candidate';
   }
 }

@@ -164,6 +164,9 @@ const PARTS = [
   'id', 'address', 'addressOf', 'founders', 'storage', 'transport', 'clock', 'timers', 'random',
 ] as const;
 
+/** A lease lasts longer than it takes to find another leader. */
+export const LEASE_TICKS_MIN = 40;
+
 /** Of a command in a snapshot, at most, with room for the rest of it. */
 const RETAINED_OVERHEAD_BYTES = 128;
 
@@ -187,8 +190,7 @@ export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   requireFounders(resolved.founders);
   requireInteger('tickMs', tickMs, { min: 1, max: 60_000 });
   requireInteger('silenceMs', resolved.silenceMs, { min: 2 * BEAT_MS, max: 2 ** 31 });
-  // A lease lasts longer than it takes to find another leader.
-  requireInteger('leaseMs', resolved.leaseMs, { min: 40 * tickMs, max: 2 ** 31 });
+  requireInteger('leaseMs', resolved.leaseMs, { min: LEASE_TICKS_MIN * tickMs, max: 2 ** 31 });
   requireInteger('snapshotBytes', resolved.snapshotBytes, { min: 1, max: 2 ** 31 });
   requireInteger('snapshotEntries', resolved.snapshotEntries, { min: 1, max: 2 ** 31 });
   const max = 2 ** 32;

@@ -86,6 +86,17 @@ describe('CLUSTER-C7: a vote', () => {
     expect(candidate().asked).toMatchObject([{ to: 'b' }, { to: 'c' }]);
   });
 
+  it.for([
+    ['a lower id', { from: 'A' }, 2],
+    ['a lower id and an older log', { from: 'A', lastIndex: 1 }, 3],
+    ['a higher id', { from: 'c' }, 3],
+  ] as const)('RAFT-5: is left to a rival only if that comes first: %s', ([, rival, term]) => {
+    const { node, hear } = follower();
+    for (let ticks = 0; ticks < 2 * ELECTION_TICKS; ticks += 1) node.tick();
+    hear({ ...VOTE, pre: true, term: 3, ...rival }, { ...CONSENT, pre: true });
+    expect(node.status.term).toBe(term);
+  });
+
   it('§9.6: counts only for the term and the round that it was asked for', () => {
     const { node, hear } = candidate();
     hear({ ...CONSENT, term: 2 }, { ...CONSENT, pre: true, term: 4 });

@@ -19,7 +19,8 @@ const LOGS = [
 function scene(options: Partial<RaftOptions>) {
   const time = virtualTime();
   const { clock, timers } = time;
-  const network = new SimulatedNetwork({ timers, random: seededRandom(1), delayMsMax: 1 });
+  const network =
+    new SimulatedNetwork({ timers, random: seededRandom(1), delayMsMax: 1, noticeMsMax: 1 });
   const transport = network.transport('here');
   const terms = new Set<number>();
   const members = new RaftMembers({
@@ -58,7 +59,7 @@ it.for(LOGS)('PROGRESS-3: a voter behind a slow link is sent %s once', async ([,
   const [member] = await Promise.all(['a', 'b'].map((id) => members.start(id)));
   await msOf(proposeAll(member));
   const voter = await members.start('c', { transport: slow });
-  expect.soft(await msOf(voter.read())).toBeLessThan(BYTES / BYTES_PER_MS + 2_000);
+  expect.soft(await msOf(voter.read())).toBeLessThan(BYTES / BYTES_PER_MS + 1_000);
   expect.soft(voter.status().committedIndex).toBe(COMMANDS);
   expect.soft(slow.counted.bytes / BYTES).toBeCloseTo(1, 1);
 });

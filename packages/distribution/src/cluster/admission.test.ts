@@ -1,4 +1,5 @@
 import { memoryStorage } from '@ganglion/runtime';
+import { virtualTime } from '@ganglion/runtime/testing';
 import { afterEach, expect, it, vi } from 'vitest';
 import type { Consensus } from '../contract.js';
 import { single } from '../single/single.js';
@@ -19,11 +20,12 @@ function door() {
   const group = single({ id: 'a' });
   consensus = group;
   void log.follow(group);
+  const time = virtualTime();
   const sent: ClusterMessage[] = [];
   const send = (_address: string, message: ClusterMessage): void => void sent.push(message);
   const admission = new Admission({
     cluster: 'c', hasRaft: false, consensus: group, log, send, removedStart: () => 0,
-    joinedIndex: 2,
+    joinedIndex: 2, clock: time.clock,
   });
   const ask = (of: NodeStart): Promise<void> => admission.join({
     kind: 'join', node: of, address: 'there', asked: 'here', hasRaft: false, reuseId: true,
@@ -33,7 +35,7 @@ function door() {
     const command = encodeCommand({ kind: 'remove', id: of.id, boot: of.boot });
     await log.reached(await group.propose(command));
   };
-  return { group, log, sent, ask, remove, admission };
+  return { time, group, log, sent, ask, remove, admission };
 }
 
 it('a node is no member anew while the group still has its old disk', async () => {
@@ -47,6 +49,23 @@ it('a node is no member anew while the group still has its old disk', async () =
   expect(log.registry.nodes().map(({ id }) => id)).toEqual(['b']);
 });
 
+it('ADMISSION-2: the registry goes again after a time by its size', async () => {
+  const { time, sent, ask, remove } = door();
+  await ask(node('a'));
+  for (let count = 0; count < 498; count += 1) {
+    await ask(node(`${count}`));
+    await remove(node(`${count}`));
+  }
+  sent.length = 0;
+  const answers = [];
+  for (let times = 0; times < 6; times += 1) {
+    await ask(node('b'));
+    answers.push(sent.length);
+    await time.run(250);
+  }
+  expect(answers).toEqual([1, 1, 1, 1, 2, 2]);
+});
+
 it('the founder is the first member', async () => {
   const { log, sent, ask } = door();
   await ask(node('b'));
@@ -57,8 +76,9 @@ it('the founder is the first member', async () => {
 });
 
 it('a node that is asked again answers without another decision', async () => {
-  const { log, sent, ask } = door();
+  const { time, log, sent, ask } = door();
   await ask(node('a'));
+  await time.run(250);
   await ask(node('a'));
   expect(sent).toHaveLength(2);
   expect(log.index).toBe(1);
@@ -101,10 +121,11 @@ it('REGISTRY-4: a superseded node does not let itself in', async () => {
 });
 
 it('CLUSTER-C3: a node is told no entry that lies before its own join', async () => {
-  const { group, sent, ask } = door();
+  const { time, group, sent, ask } = door();
   await ask(node('a'));
   const status = vi.spyOn(group, 'status');
   for (const [committedIndex, committedEntry] of [[0, 4], [1, 5]]) {
+    await time.run(250);
     status.mockReturnValue({ role: 'leader', leader: 'a', committedIndex, committedEntry });
     await ask(node('a'));
   }

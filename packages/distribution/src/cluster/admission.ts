@@ -4,7 +4,10 @@
  *
  * ADMISSION-1 (CLUSTER-C3): a new disk is a new id, unless whoever starts it answers for the end of
  *   the old one (decision 0051).
+ * ADMISSION-2: a node is sent the registry again only when that has had time to arrive. It asks on
+ *   meanwhile, and behind the copies the answers to its probes would wait.
  */
+import type { Clock } from '@ganglion/runtime/contract';
 import type { Consensus } from '../contract.js';
 import { DistributionError } from '../errors.js';
 import { superseded } from '../links/hello.js';
@@ -22,6 +25,7 @@ export interface AdmissionParts {
   readonly hasRaft: boolean;
   /** As in this node's `NodeRecord`. */
   readonly joinedIndex: number;
+  readonly clock: Clock;
   readonly consensus: Consensus;
   readonly log: RegistryLog;
   /** The start of a node that gossip holds for removed; 0 if none. */
@@ -48,11 +52,15 @@ function notRemoved(id: string): string {
 
 /** Nodes that are let in at once; more ask again. */
 const ADMITTING_MAX = 256;
+/** For one node of a registry to arrive: at about 50 kB a second. */
+const NODE_MS = 2;
 
 /** See the file's header. */
 export class Admission {
   readonly #parts: AdmissionParts;
   readonly #admitting = new Set<string>();
+  /** By start, until when a registry may be on its way there. */
+  readonly #answeredUntilMs = new Map<string, number>();
 
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
@@ -108,7 +116,7 @@ export class Admission {
   }
 
   async join({ node, address, asked, hasRaft, reuseId }: MessageOf<'join'>): Promise<void> {
-    const { cluster, consensus, log, removedStart, send } = this.#parts;
+    const { consensus, log, removedStart, send } = this.#parts;
     const { boot } = node;
     // Gossip also knows starts that never joined, and would stop each one below them.
     const starts = Math.max(log.registry.startsBefore(node.id), removedStart(node.id));
@@ -123,9 +131,21 @@ export class Admission {
       const { committedIndex, committedEntry } = consensus.status();
       // A registry that was taken over from another node may be ahead of this one's log.
       if (committedEntry !== undefined && committedIndex < log.index) return;
-      const entry = committedEntry ?? 0;
-      send(address, { kind: 'joined', cluster, boot, snapshot: log.snapshot, entry });
+      this.#answer(address, boot, committedEntry ?? 0);
     } else if (consensus.status().leader === undefined) send(address, { kind: 'waiting', asked });
+  }
+
+  /** ADMISSION-2. */
+  #answer(address: string, boot: string, entry: number): void {
+    const { cluster, clock, log, send } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    for (const [each, untilMs] of this.#answeredUntilMs)
+      if (untilMs <= nowMs) this.#answeredUntilMs.delete(each);
+    if (this.#answeredUntilMs.has(boot)) return;
+    const { snapshot } = log;
+    const { nodes, gone } = snapshot.registry;
+    this.#answeredUntilMs.set(boot, nowMs + (nodes.length + gone.length) * NODE_MS);
+    send(address, { kind: 'joined', cluster, boot, snapshot, entry });
   }
 
   /** Tells a node that the log has let go of it, and the group too. */

@@ -75,7 +75,9 @@ export class ClusterNode implements Cluster {
     });
     const hasRaft = options.consensus === undefined;
     this.#admission = new Admission({
-      ...parts, hasRaft, log, removedStart: (id) => removedStart(swim.member(id)),
+      ...parts, hasRaft, log,
+      clock: options.clock,
+      removedStart: (id) => removedStart(swim.member(id)),
     });
     this.#comeback = new Comeback(parts);
     this.#search = new Search(parts);

@@ -1,3 +1,4 @@
+import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { memoryTransport } from '@ganglion/runtime';
 import type { ConnectionHandler } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
@@ -153,10 +154,12 @@ it('KEEP-ALIVE-1: an accepted connection gets beats until 15 minutes after a mes
   const connection = await memory.connect('here', {
     onFrame: () => void (heard.beats += 1), onClose: () => void (heard.isClosed = true),
   });
-  await time.run(100_000);
-  connection.send(encode(text, 'x'));
-  await expect.poll(() => connection.bufferedBytes).toBe(0);
-  await time.run(901_000);
+  for (let seconds = 10; seconds <= 1_000; seconds += 10) {
+    await time.run(10_000);
+    connection.send(seconds === 100 ? encode(text, 'x') : new Uint8Array());
+    await eventLoopTurn();
+  }
+  await time.run(1_000);
   await expect.poll(() => heard).toEqual({ beats: 1_000, isClosed: true });
   await time.run(1_000);
   expect(time.pending).toBe(0);
@@ -224,6 +227,27 @@ it('NOTICE-1: it is received again, with pauses, while the next frame comes', as
 
 it('KEEP-ALIVE-1: an accepted connection stays while a frame comes, however long', async () => {
   const { seen, trickle } = await acceptedScene();
-  await trickle(3, 800_000);
+  await trickle(100, 20_000);
   expect(seen.isClosed).toBe(false);
+});
+
+it('KEEP-ALIVE-2: an accepted connection ends when it has missed two beats', async () => {
+  const { seen, trickle } = await acceptedScene();
+  await trickle(1, 23_000);
+  expect(seen.isClosed).toBe(false);
+  await trickle(1, 24_000);
+  await expect.poll(() => seen.isClosed).toBe(true);
+});
+
+it('KEEP-ALIVE-2: who has made a connection beats each ten seconds, if nothing waits', async () => {
+  const { time, waiting, links, leave } = scene({ silenceMs: 60_000 });
+  links.sendAll(['quick', 'slow'], 'first');
+  await time.run(0);
+  leave('quick');
+  const beats = [];
+  for (let times = 0; times < 4; times += 1) {
+    await time.run(5_000);
+    beats.push(waiting.quick.splice(0).map(({ length }) => length));
+  }
+  expect([beats, leave('slow')]).toEqual([[[], [0], [], [0]], ['first']]);
 });

@@ -10,7 +10,7 @@ import { RuntimeError } from '@ganglion/runtime';
 import type { Clock, Connection, Listener, Timers, Transport } from '@ganglion/runtime/contract';
 import { ByteWriter } from './binary.js';
 import type { Silence } from './keep-alive.js';
-import { KeepAlive } from './keep-alive.js';
+import { isBeat, KeepAlive } from './keep-alive.js';
 import type { ServiceHandler } from './links/visitor.js';
 
 /** Messages that say no more than that their sender is there (NOTICE-1). */
@@ -94,6 +94,8 @@ export class MessageLinks<Message> {
       const arrival: Arrival = { notice: undefined, notBeforeMs: -Infinity };
       const take = (frame: Uint8Array | undefined): void => {
         silence.ticks = 0;
+        if (frame !== undefined && isBeat(frame)) return;
+        silence.unusedTicks = 0;
         if (frame === undefined || handler.isMalformed || this.#take(frame, arrival)) return;
         handler.isMalformed = true;
         connection.close();

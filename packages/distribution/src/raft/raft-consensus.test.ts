@@ -290,7 +290,7 @@ describe('CLUSTER-C7: raft()', () => {
     kind: 'commands', node: 'b', boot: 1, ticket: 1, data: { ...pack(bytes('x')), count },
   });
   it.each([
-    ['nothing', new Uint8Array()],
+    ['only a kind', whole.subarray(0, 1)],
     ['no message', bytes('hello')],
     ['a message without its end', whole.subarray(0, -1)],
     ['a message and more', Uint8Array.of(...whole, 0)],

@@ -255,6 +255,11 @@ export interface Connection {
   send(frame: Uint8Array): void;
   /** Closes after what was sent; `onClose` follows on both ends. Closing twice is allowed. */
   close(): void;
+  /**
+   * A close gets no more time for a peer that still takes bytes: when its time is over the
+   * connection breaks, and the rest is lost. A transport that never gives more does not need it.
+   */
+  hurry?(): void;
 }
 
 /** What the owner of a connection is told; never before `connect` resolved or `accept` returned. */

@@ -132,13 +132,14 @@ export class Link {
 
   /**
    * Ends it for good. Resolves when everything has come back: at once, unless the connection still
-   * has to read what it was given as it is.
+   * has to read what it was given as it is. It is hurried, so no backlog makes that longer.
    * @param earlier the end of the link before it, whose frames come back first
    */
   async end(earlier?: Promise<void>): Promise<void> {
     this.#isOver = true;
     const isRead = !this.#outbox.isLending || this.#connection?.bufferedBytes === 0;
     this.#close();
+    this.#connection?.hurry?.();
     if (this.#connection !== undefined && !isRead) {
       await new Promise<void>((resolve) => {
         this.#closed = resolve;

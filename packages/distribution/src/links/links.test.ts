@@ -678,6 +678,32 @@ it('LINK-2: frames come back after those that a closing connection still reads',
   expect(lengths).toEqual([20_000, 1]);
 });
 
+it('a stop hurries the close of a connection, however much that has yet to read', async () => {
+  const { network, start, pass } = linkScene();
+  const inner = memoryTransport({ network });
+  const connect: Transport['connect'] = async (address, handler) => {
+    const connection = await inner.connect(address, handler);
+    return {
+      remote: address,
+      bufferedBytes: 1,
+      send: (frame) => connection.send(frame),
+      close: () => undefined,
+      hurry: () => connection.close(),
+    };
+  };
+  const lengths: number[] = [];
+  const a = await start('a', {
+    transport: { ...watched(inner, { frames: 0 }), connect },
+    returned: (_to, { length }) => void lengths.push(length),
+  });
+  await listenMutely(network, 'b', () => undefined);
+  a.send('b', new Uint8Array(20_000));
+  await pass(10);
+  void a.stop();
+  await pass(10);
+  expect(lengths).toEqual([20_000]);
+});
+
 it('an arrival is progress, although who hears of it sends the next frame', async () => {
   const { network, start, pass, told } = linkScene();
   const send = (): void => a.send('b', bytes('x'), new Uint8Array(1));

@@ -51,7 +51,8 @@ export interface SocketTransportOptions extends TransportLimits {
   readonly connectTimeoutMs?: number;
   /**
    * Time for a peer to answer a close, or to take more of what was sent before, after which the
-   * socket is destroyed. `ws` cannot see a peer take more: there it is the time for all of it.
+   * socket is destroyed. `ws` cannot see a peer take more: there it is the time for all of it,
+   * as it is after `Connection.hurry`.
    * No transport sees that of the bytes which the system has already: a slow link needs more.
    * @default 5000
    */

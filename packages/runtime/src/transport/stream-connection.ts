@@ -31,6 +31,7 @@ export class StreamConnection implements Connection {
   readonly #options: Required<SocketTransportOptions>;
   readonly #writer = new FrameWriter();
   #flushIsDue = false;
+  #isHurried = false;
   /** Neither end sends frames any more; `cause` is for `onClose`. */
   #ending: { readonly cause: Error | undefined } | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -94,6 +95,10 @@ export class StreamConnection implements Connection {
     this.#end(undefined, MARK.closed);
   }
 
+  hurry(): void {
+    this.#isHurried = true;
+  }
+
   readonly #endTurn = (): void => {
     if (this.#writer.isOnePiece) this.#writer.offer(this.#writeAtOnce);
     if (this.#writer.bytes > 0) this.#flush();
@@ -146,7 +151,7 @@ export class StreamConnection implements Connection {
   /** Ends a peer that for `closeTimeoutMs` has taken nothing of what waits for it, nor answered. */
   #expire(bufferedBytes: number): void {
     this.#timer = setTimeout(() => {
-      if (this.bufferedBytes < bufferedBytes) this.#expire(this.bufferedBytes);
+      if (!this.#isHurried && this.bufferedBytes < bufferedBytes) this.#expire(this.bufferedBytes);
       else this.#socket.destroy();
     }, this.#options.closeTimeoutMs);
   }

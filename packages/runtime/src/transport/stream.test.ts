@@ -7,8 +7,9 @@ import { spawnSync } from 'node:child_process';
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { listening, observer, rawServer } from '../fixtures/transport-observer.js';
+import { listening, observer, rawServer, withResolvers } from '../fixtures/transport-observer.js';
 import type { Listening } from '../fixtures/transport-observer.js';
+import { nodeRuntime } from '../node-runtime.js';
 import type { SocketTransportOptions } from './options.js';
 import { tcpTransport, unixTransport } from './stream.js';
 
@@ -176,6 +177,31 @@ describe('tcpTransport against peers that misbehave', () => {
     await expect(client.closed).resolves.toBe(undefined);
     for (const socket of sockets) socket.destroy();
   });
+
+  it.each([
+    ['goes on while', false], ['that is hurried ends although', true],
+  ])('a close %s the peer takes more', async (_how, isHurried) => {
+    const [frames, frame] = [48, new Uint8Array(2 ** 20)];
+    const { timers } = nodeRuntime();
+    let takenBytes = 0;
+    const { promise: ended, resolve } = withResolvers<unknown>();
+    const address = await strangerAddress((socket) => {
+      socket.on('close', resolve).write(GREETING);
+      socket.on('data', ({ length }) => {
+        takenBytes += length;
+        socket.pause();
+        void timers.sleep(2).then(() => socket.resume());
+      });
+    });
+    const client = observer();
+    const connection = await tcpTransport({ closeTimeoutMs: 750 }).connect(address, client);
+    for (let sent = 0; sent < frames; sent += 1) connection.send(frame);
+    connection.close();
+    if (isHurried) connection.hurry?.();
+    await expect(client.closed).resolves.toBe(undefined);
+    await ended;
+    expect(takenBytes < frames * frame.length).toBe(isHurried);
+  }, 30_000);
 
   it('TRANSPORT-1: a close comes after what was sent, also when both ends close', async () => {
     const { listener, accepted } = await tcpListening();

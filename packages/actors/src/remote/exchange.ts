@@ -118,7 +118,8 @@ export class Exchange {
     const handOns = (this.#handOns = new HandOns({ border, peers, standIns, strangers, ...lives }));
     const requests = (this.#requests = new Requests({
       ...parts, border, shapes, tethers, watches,
-      open: (text, behaviour) => this.clusterActors.shards.open(...keyOf(text), behaviour),
+      open: (peer, text, behaviour) =>
+        this.clusterActors.shards.open(peer, ...keyOf(text), behaviour),
     }));
     const destinations = (this.#destinations = new Destinations({
       thread, seat, peers,

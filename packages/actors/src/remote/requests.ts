@@ -37,7 +37,7 @@ export interface RequestsParts {
   /** Where the next actor of another node starts. */
   readonly place: () => Placement;
   /** As `ShardHolder.open`, of what `keyText` has made. */
-  readonly open: (text: string, behaviour: number) => IdWords | undefined;
+  readonly open: (asker: Peer, text: string, behaviour: number) => IdWords | undefined;
 }
 
 /** See the file's header. */
@@ -125,7 +125,7 @@ export class Requests {
     try {
       const found = frame.kind === FrameKind.spawn
         ? this.#start(peer, frame, behaviour)
-        : this.#find(frame, behaviour);
+        : this.#find(peer, frame, behaviour);
       if (found === undefined) this.#miss(peer, frame, 'noActor', 'no actor has the name');
       else {
         const { low, high } = this.#parts.border.idHere(found);
@@ -166,10 +166,10 @@ export class Requests {
       { placement: place(), restartType: 0, parent: 0, beforeStart });
   }
 
-  #find({ kind, payload }: Frame, behaviour: number): IdWords | undefined {
+  #find(peer: Peer, { kind, payload }: Frame, behaviour: number): IdWords | undefined {
     const { thread, open } = this.#parts;
     const text = decodeUtf8(payload);
-    if (kind === FrameKind.open) return open(text, behaviour);
+    if (kind === FrameKind.open) return open(peer, text, behaviour);
     const ref = thread.names.whereis(text);
     if (ref === undefined) return undefined;
     const { low, high } = ref as ActorRefObject;

@@ -44,6 +44,6 @@ test('who asks with another version of the behaviour is told that it is the vers
   const parts = { self: { id: 'self' }, peers: () => [], thread };
   const holder = new ShardHolder(parts as unknown as ShardTenureParts); // it gets no shard
   holder.host('accounts', 0);
-  expect(() => holder.open('accounts', 'alice', 1))
+  expect(() => holder.open({ id: 'asker' } as Peer, 'accounts', 'alice', 1))
     .toThrow('actors of accounts behave as another version of Account');
 });

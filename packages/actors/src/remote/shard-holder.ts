@@ -88,13 +88,13 @@ export class ShardHolder {
    * @throws ActorsError ACTORS_BEHAVIOUR_UNKNOWN for another behaviour than the type's, and for
    *   want of room
    */
-  open(name: string, key: string, behaviour: number): IdWords | undefined {
+  open(asker: Peer, name: string, key: string, behaviour: number): IdWords | undefined {
     const shard = this.#types.get(name)?.[shardOf(key)];
     if (shard !== undefined && shard.type.behaviour !== behaviour) {
       const what = otherBehaviour(this.#parts.thread, shard.type.behaviour, behaviour);
       throw new ActorsError('ACTORS_BEHAVIOUR_UNKNOWN', `actors of ${name} behave as ${what}`);
     }
-    return shard?.tenures.at(-1)?.open(key);
+    return shard?.tenures.at(-1)?.open(asker, key);
   }
 
   /** As `ShardTenure.receive`. */

@@ -5,6 +5,7 @@ import type { ActorSystem } from '../contract/system.js';
 import { ref, reply, u32, value } from '../kinds.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import { SteppedLeases } from '../testing/stepped-leases.js';
+import { SteppedSeat } from '../testing/stepped-seats.js';
 import { homeOf, shardOf } from './shard-map.js';
 
 let scene: Scene;
@@ -209,4 +210,67 @@ test('SHARD-8: a second lease keeps no actor alive whose first has ended before'
   const { visit } = await withStraggler();
   expect(await scene.soon(visit.catch(String))).toContain('killed');
   expect(await scene.nodeOf(BUSY)).toBe(3);
+});
+
+/** What a sends to b is on its way until the result is called. */
+function delayWayToHolder(): () => void {
+  const { send } = SteppedSeat.prototype;
+  const way: (() => void)[] = [];
+  const spy = vi.spyOn(SteppedSeat.prototype, 'send');
+  spy.mockImplementation(function (this: SteppedSeat, to, frame, attachment) {
+    const copy = frame.slice();
+    const arrive = (): void => send.call(this, to, copy, attachment);
+    if (this.id === 'a' && to === 'b') way.push(arrive);
+    else arrive();
+  });
+  onTestFinished(() => spy.mockRestore());
+  return () => {
+    spy.mockRestore();
+    for (const arrive of way) arrive();
+  };
+}
+
+/** The shard is to go from b to c, while an ask of a for IDLE is on its way to b. */
+async function withSlowSender(): Promise<{ asked: Promise<unknown>; arrive: () => void }> {
+  scene = new Scene();
+  await scene.join('b');
+  await scene.nodeOf(IDLE);
+  const arrive = delayWayToHolder();
+  const asked = scene.rooms.of(IDLE).ask.epoch({ timeoutMs: 60_000 }).catch(String);
+  await scene.join('c');
+  return { asked, arrive };
+}
+
+test('SHARD-3: a move waits for mail that is long on its way', async () => {
+  const { asked, arrive } = await withSlowSender();
+  await scene.pass(8_000);
+  arrive();
+  expect(await scene.soon(asked)).toEqual(expect.any(Number));
+  expect(await scene.nodeOf(IDLE)).toBe(3);
+});
+
+test('SHARD-3: it waits for 10 s at most', async () => {
+  await withSlowSender();
+  await scene.pass(9_000);
+  expect(scene.lives).not.toContain(`-${IDLE}`);
+  await scene.pass(1_000);
+  expect(scene.lives).toContain(`-${IDLE}`);
+});
+
+test('SHARD-3: it waits no longer for a sender that has become suspect', async () => {
+  await withSlowSender();
+  await scene.pass(2_000);
+  expect(scene.lives).not.toContain(`-${IDLE}`);
+  scene.nodes.change('a', 'suspect');
+  await scene.pass(100);
+  expect(scene.lives).toContain(`-${IDLE}`);
+});
+
+test('SHARD-3: a move waits little for a slow node that has no use for the shard', async () => {
+  scene = new Scene();
+  await scene.join('b');
+  await scene.soon(scene.epochOf(IDLE, scene.nodes.system('b')));
+  delayWayToHolder();
+  await scene.join('c', 1_500);
+  expect(await scene.soon(scene.epochOf(IDLE, scene.nodes.system('c')))).toBeGreaterThan(0);
 });

@@ -24,6 +24,8 @@ import { until } from './until.js';
 
 /** Until the other nodes have answered, of whom none runs a user's code for that. */
 export const ANSWER_MS = 1_000;
+/** The same for a user that is alive: question and answer wait behind all mail on their links. */
+const SLOW_ANSWER_MS = 10_000;
 /** Until actors have less mail than before, and until they have shut down. */
 export const REST_MS = 5_000;
 /** Until an actor is a straggler, and from one word about the stragglers to the next. */
@@ -63,6 +65,8 @@ export class ShardTenure {
   readonly #actors: ShardActors;
   /** Who may still send to its actors. */
   readonly #senders = new Set<Peer>();
+  /** Who has asked for one of its actors, and so may have mail on the way. */
+  readonly #users = new Set<Peer>();
   readonly #over = new AbortController();
   #state: State = 'wanted';
   /** What its actors run under. */
@@ -105,9 +109,11 @@ export class ShardTenure {
   }
 
   /** As `ShardActors.open`; undefined too if it may not. */
-  open(key: string): IdWords | undefined {
+  open(asker: Peer, key: string): IdWords | undefined {
     const mayStart = this.#isServing && this.#lease?.isHeld() === true && !this.#isStraggler(key);
-    return mayStart ? this.#actors.open(key, this.#epoch) : undefined;
+    if (!mayStart) return undefined;
+    this.#users.add(asker);
+    return this.#actors.open(key, this.#epoch);
   }
 
   /** Says that it starts actors, if it does. */
@@ -136,6 +142,7 @@ export class ShardTenure {
   /** A node sends no more. */
   forget(peer: Peer): void {
     this.#senders.delete(peer);
+    this.#users.delete(peer);
   }
 
   get #name(): string {
@@ -158,6 +165,13 @@ export class ShardTenure {
   get #mustStay(): boolean {
     const hasTime = this.#isPatient || this.#shard.deadlineMs() === Infinity;
     return this.#state === 'shared' && hasTime && this.#actors.sweep() > 0;
+  }
+
+  /** True while mail for its actors may be on its way, and there is time for that. */
+  get #awaitsMail(): boolean {
+    const hasTime = this.#parts.thread.clock.monotonicMs() < this.#shard.deadlineMs();
+    return hasTime &&
+      [...this.#senders].some((peer) => peer.state === 'alive' && this.#users.has(peer));
   }
 
   /** The stragglers' lease, held; undefined if the tenure or the system ends before. */
@@ -188,6 +202,7 @@ export class ShardTenure {
     for (const peer of peers()) this.#senders.add(peer);
     this.#tell(FrameKind.close, peers());
     await until(thread, ANSWER_MS, () => this.#senders.size === 0);
+    await until(thread, SLOW_ANSWER_MS - ANSWER_MS, () => !this.#awaitsMail);
     const slow = thread.timers.after(STRAGGLE_MS, () => void this.#straggle());
     await this.#drain();
     this.#actors.dismissAll();

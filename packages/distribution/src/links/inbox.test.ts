@@ -91,3 +91,11 @@ describe('CLUSTER-C8: an inbox', () => {
     expect(inbox.isUrgent).toBe(true);
   });
 });
+
+it('tells the sender the same again once for a frame that has come in part', () => {
+  const { inbox, take } = inboxScene();
+  take(batchOf(1, [7]));
+  inbox.acknowledge();
+  inbox.progress();
+  expect([inbox.acknowledge(), inbox.acknowledge()]).toEqual([1, undefined]);
+});

@@ -3,7 +3,7 @@ import {
 } from '@ganglion/runtime';
 import type { Connection, ConnectionHandler, Transport } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { Consensus } from '../contract.js';
 import { RaftMembers } from '../fixtures/raft-members.js';
 import { MessageLinks } from '../message-links.js';
@@ -52,6 +52,24 @@ async function serve(port: Port, service: string): Promise<readonly Connection[]
   });
   return accepted;
 }
+
+it('TRANSPORT-4: who has connected is told of a frame that comes in parts', async () => {
+  const { network, time, open, pass } = scene();
+  const memory = memoryTransport({ network });
+  const below: ConnectionHandler[] = [];
+  const connect: Transport['connect'] = (address, handler) => {
+    below.push(handler);
+    return memory.connect(address, handler);
+  };
+  await serve(await open('a'), 's');
+  const transport = { ...memory, listen: memory.listen.bind(memory), connect };
+  const b = await open('b', { transport });
+  const onProgress = vi.fn<() => void>();
+  await pass(b.service('s').connect('a', { ...NOBODY, onProgress }));
+  await time.run(1);
+  below[0]?.onProgress?.();
+  expect(onProgress).toHaveBeenCalledOnce();
+});
 
 it('a node that is superseded loses its connections, and is told why at the next', async () => {
   const { open, pass, time } = scene();

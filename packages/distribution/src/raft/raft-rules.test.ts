@@ -5,6 +5,7 @@
 import { seededRandom } from '@ganglion/runtime';
 import { describe, expect, it } from 'vitest';
 import type { RaftMessage, Ready } from './contract.js';
+import { noticeOf } from './group-message.js';
 import { RaftNode } from './raft-node.js';
 
 const ELECTION_TICKS = 10;
@@ -142,6 +143,18 @@ describe('CLUSTER-C7: a leader', () => {
     expect(hear(answer)?.reads).toEqual([]);
     hear({ kind: 'appended', term: 3, index: 3 });
     expect(hear(answer)?.reads).toEqual([{ read: 7, index: 3 }]);
+  });
+
+  it('NOTICE-1: sends no heartbeat of round 0, and confirms no read by an answer of it', () => {
+    const elected = candidate();
+    elected.node.step({ ...CONSENT, from: 'b', to: 'a' } as RaftMessage);
+    elected.node.tick();
+    expect(elected.hear()?.urgent[0]).toMatchObject({ kind: 'heartbeat', round: 1 });
+    const { node, hear } = leader();
+    node.read(7);
+    hear();
+    const notice = noticeOf('b', 'a', { ...node.status, role: 'follower' });
+    expect(hear(notice)).toBeUndefined();
   });
 
   it('§3.10: takes commands again when a transfer has not come about in time', () => {

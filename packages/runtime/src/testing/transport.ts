@@ -145,6 +145,16 @@ const memoryCases: readonly ConformanceCase<TransportSubject>[] = [
     assert.equal(server.frames[0]?.length, 240_000);
   }),
   {
+    ...withPair('TRANSPORT-4: each end is told of a large frame behind others', async (...ends) => {
+      for (const [count, text] of ['small', 'large '.repeat(40_000)].entries()) {
+        for (const end of ends) end.send(text);
+        for (const end of ends) await end.until(() => end.frames.length > count);
+      }
+      assert.deepEqual(ends.map(({ progress }) => progress > 0), [true, true]);
+    }),
+    requires: ({ bytes }) => bytes !== undefined,
+  },
+  {
     name: 'TRANSPORT-1: two connections of one transport to one listener are apart',
     run: (subject) => setScene(subject, LIMITS, async ({ accepted, connect }) => {
       const transport = subject.create(LIMITS);

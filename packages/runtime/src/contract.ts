@@ -235,7 +235,7 @@ export interface CodecExtension<T = unknown> {
  * TRANSPORT-3: `onClose` comes exactly once on each end and is the last call; its cause is
  *   `undefined` if either end called `close`.
  * TRANSPORT-4: a receiver can tell a slow peer from a silent one: bytes that make no frame whole
- *   are told by `onProgress`, unless the transport has every frame whole.
+ *   are told by `onProgress`, unless a frame takes no time by its size.
  */
 export interface Connection {
   /** The peer's address, for messages to people. */

@@ -45,14 +45,26 @@ it('ELECTORATE-2: a voter is removed on fresh answers only, and a learner at onc
   }
 });
 
-it('ELECTORATE-3: learners vote once they have what was committed a while ago', () => {
+it('ELECTORATE-3: learners vote once they have what was committed at their first answer', () => {
   const { electorate, hear, wait } = scene();
   wait(5);
-  wait(9, 3);
-  hear('bc', 'appended', 4);
+  for (const committed of [100, 200, 300]) {
+    hear('bc', 'appended', 4);
+    wait(committed, 8);
+  }
   expect(electorate.promotion(group('a', 'bc'))).toBeUndefined();
   hear('b', 'appended', 5);
   expect(electorate.promotion(group('a', 'bc'))).toEqual(group('abc'));
+  wait(400);
+  hear('bc', 'heartbeatReply');
+  expect(electorate.promotion(group('a', 'bc')), 'it was away').toBeUndefined();
+});
+
+it('ELECTORATE-3: voters that lag keep their votes', () => {
+  const { electorate, hear, wait } = scene();
+  wait(5);
+  hear('bc', 'appended', 1);
+  expect(electorate.after(group('abc'), { add: 'd' })).toEqual(group('abc', 'd'));
 });
 
 it.for([

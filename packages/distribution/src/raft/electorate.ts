@@ -5,11 +5,12 @@
  *   were added and never started. They learn, and vote as soon as enough of them answer.
  * ELECTORATE-2: a removal that changes who votes waits until most of the new voters have answered
  *   after it was asked for. They may else be those of the group that have just died.
- * ELECTORATE-3: who lacks what was committed an election's time ago counts as one who does not
- *   answer, or commands would wait while it catches up (Ongaro's dissertation, section 4.2.1).
+ * ELECTORATE-3: a learner counts once it has what was committed when it began to answer, or
+ *   commands would wait while it catches up (Ongaro's dissertation, section 4.2.1). That mark does
+ *   not move: a leader that votes alone waits for nobody, and could outrun the others for ever.
  */
 import type { MemberChange } from '../contract.js';
-import { isMajorityWithout, membersOf } from './configuration.js';
+import { isMajorityWithout, isVoter, membersOf } from './configuration.js';
 import type { Configuration, RaftMessage, RaftStatus } from './contract.js';
 import { configurationAfter, voterCount } from './members.js';
 import { raftNodeDefaults } from './options.js';
@@ -24,8 +25,9 @@ export class Electorate {
   readonly #silences = new Map<string, number>();
   /** How far the log of each is known to go. */
   readonly #reached = new Map<string, number>();
-  /** What was committed at each of the last ticks. */
-  readonly #commits: number[] = [];
+  /** How far it has to go, for those that have answered lately. */
+  readonly #marks = new Map<string, number>();
+  #committed = 0;
   /** For which it has led the present members; until then one may not have been asked. */
   #ticks = 0;
   /** Who has answered since a removal was asked for; it begins anew when that is long ago. */
@@ -41,6 +43,7 @@ export class Electorate {
     if (kind !== 'heartbeatReply' && kind !== 'appended') return;
     const index = kind === 'appended' ? message.index : 0;
     this.#reached.set(from, Math.max(index, this.#reached.get(from) ?? 0));
+    if (!this.#silences.has(from)) this.#marks.set(from, this.#committed);
     this.#silences.set(from, 0);
     this.#call?.answered.add(from);
   }
@@ -48,11 +51,11 @@ export class Electorate {
   tick({ role, committed }: Pick<RaftStatus, 'role' | 'committed'>): void {
     this.#ticks = role === 'leader' ? this.#ticks + 1 : 0;
     if (role !== 'leader') this.#reached.clear();
-    if (this.#commits.push(committed) > SILENT_TICKS) this.#commits.shift();
+    this.#committed = committed;
     if (this.#call !== undefined && ++this.#call.ticks > SILENT_TICKS) this.#call = undefined;
     for (const [id, ticks] of this.#silences) {
       if (ticks < SILENT_TICKS) this.#silences.set(id, ticks + 1);
-      else this.#silences.delete(id);
+      else for (const map of [this.#silences, this.#marks]) map.delete(id);
     }
   }
 
@@ -88,9 +91,10 @@ export class Electorate {
   }
 
   #choose(now: Configuration, change: MemberChange | undefined): Configuration {
-    const [committed = 0] = this.#commits;
+    const isLevel = (id: string): boolean =>
+      isVoter(now, id) || (this.#reached.get(id) ?? 0) >= (this.#marks.get(id) ?? 0);
     return configurationAfter(now, change, this.#leader, (id) =>
-      this.#silences.has(id) && (this.#reached.get(id) ?? 0) >= committed && this.#isAlive(id));
+      this.#silences.has(id) && isLevel(id) && this.#isAlive(id));
   }
 }
 

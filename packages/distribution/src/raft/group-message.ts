@@ -25,7 +25,7 @@ export type GroupMessage =
 
 /**
  * A heartbeat, or the answer to one, of round 0: it vouches for no entry, no read and no order, so
- * it may come at any time and any number of times (NOTICE-1).
+ * it may come at any time and any number of times, and before its term is stored (NOTICE-1).
  */
 export function noticeOf(from: string, to: string, { role, term }: RaftStatus): RaftMessage {
   return role === 'leader'

@@ -38,6 +38,7 @@ import { lossBy, scrutinised } from './scrutiny.js';
 import { Source } from './source.js';
 import type { Content } from './submissions.js';
 import { Submissions } from './submissions.js';
+import { Trickle } from './trickle.js';
 
 /** Leases are renewed so often in the time that they last. */
 const RENEWALS = 3;
@@ -61,6 +62,7 @@ export class RaftConsensus implements Consensus {
   #applied = 0;
   readonly #reads: Reads;
   readonly #source: Source;
+  readonly #trickle: Trickle;
   readonly #changes = new Changes();
   readonly #electorate: Electorate;
   readonly #held: HeldLeases;
@@ -83,6 +85,7 @@ export class RaftConsensus implements Consensus {
     const lastRead = random.fork(`reads of boot ${boot}`).u32() * 2 ** 20;
     this.#reads = new Reads(lastRead, options.pendingMax);
     this.#source = new Source({ id, random: random.fork('source'), contacts: options.contacts });
+    this.#trickle = new Trickle(options);
     this.#electorate = new Electorate(id, options.isAlive);
     this.#held = new HeldLeases(clock, (ticket, epoch) => this.#submissions.grant(ticket, epoch));
     this.#history = new History(options);
@@ -208,6 +211,7 @@ export class RaftConsensus implements Consensus {
     else for (const expiry of this.#leaseWatch.expired(this.#state.claimants(), nowMs)) {
       attempt(() => this.#node.propose(encode(commandForm, expiry)));
     }
+    this.#trickle.tick(role);
     this.#electorate.tick(this.#node.status);
     if (role === 'leader') this.#reconfigure(this.#electorate.promotion(this.#configuration));
     for (const change of this.#changes.waiting) this.#requestChange(change);
@@ -295,9 +299,9 @@ export class RaftConsensus implements Consensus {
   #step(message: RaftMessage): void {
     const loss = lossBy(message, this.#node);
     if (loss !== undefined) return this.#end(loss);
-    this.#node.step(message);
+    if (this.#trickle.passes(message)) this.#node.step(message);
     this.#electorate.hear(message);
-    if (isNotice(message)) this.#source.coming(message.from);
+    if (isNotice(message)) this.#source.coming(message.from, message.kind === 'heartbeat');
     if (message.kind !== 'fetched') return;
     const hasMore = message.committed > this.#node.status.committed;
     this.#source.answered(message.from, message.leader !== undefined, hasMore);

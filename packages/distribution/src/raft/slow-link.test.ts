@@ -68,7 +68,7 @@ it.for([
   ['leader', 1],
   ['follower', 2],
 ] as const)('NOTICE-1: large commands of a %s cost no election', async ([role, ways]) => {
-  const { time, members, terms, msOf, slow } = scene({});
+  const { time, members, terms, msOf, slow } = scene({ leaseMs: 100_000 });
   const two = await Promise.all(['a', 'b'].map((id) => members.start(id, { transport: slow })));
   await time.run(3_000);
   const before = [...terms];
@@ -76,6 +76,16 @@ it.for([
   expect.soft(ms).toBeLessThan(ways * BYTES / BYTES_PER_MS + 1_000);
   expect.soft([...terms]).toEqual(before);
   expect.soft(slow.counted.bytes / BYTES).toBeCloseTo(ways, 1);
+});
+
+it('TRICKLE-2: those that take over half a lease cost the leader its place, once', async () => {
+  const { time, members, terms, msOf, slow } = scene({});
+  const three = await Promise.all(THREE.map((id) => members.start(id, { transport: slow })));
+  await time.run(3_000);
+  const before = terms.size;
+  const ms = await msOf(proposeAll(three.find((member) => member.status().role === 'leader')));
+  expect.soft(ms).toBeLessThan(3 * BYTES / BYTES_PER_MS + 1_000);
+  expect.soft(terms.size).toBe(before + 1);
 });
 
 it('ELECTORATE-3: commands do not wait for learners that catch up', async () => {

@@ -80,7 +80,7 @@ it('SOURCE-2: waits while bytes come of who was asked, and of no other', () => {
   const { source, pass } = sourceOf(['a']);
   source.next(MEMBERS, true);
   const asked = ['a', 'a', 'a', 'b'].map((from) => {
-    source.coming(from);
+    source.coming(from, false);
     pass(9);
     return source.next(MEMBERS, true);
   });

@@ -20,8 +20,8 @@ export interface SourceParts {
  * SOURCE-1: while the members know no leader, now and then any node is asked. The group may have
  *   gone on without those whom this node takes for it, and they may be asking each other.
  * SOURCE-2: an answer is waited for as long as bytes of it come. Another question would bring a
- *   copy, behind which all later answers wait. Nor does a member ask as soon as it starts: its
- *   leader is about to send the same.
+ *   copy, behind which all later answers wait. Nor does a member ask as soon as it starts, or
+ *   while bytes of a leader come: that is about to bring the same.
  */
 export class Source {
   readonly #parts: SourceParts;
@@ -31,8 +31,8 @@ export class Source {
   #hasMore = false;
   /** Since the last question, or the last bytes of its answer. */
   #ticks = PAUSE_TICKS;
-  /** Since this node's start. */
-  #age = 0;
+  /** Since this node's start, or the last bytes of a leader. */
+  #unfedTicks = 0;
   /** Answers since one knew a leader. */
   #unled = 0;
 
@@ -42,7 +42,7 @@ export class Source {
 
   tick(): void {
     this.#ticks += 1;
-    this.#age += 1;
+    this.#unfedTicks += 1;
   }
 
   /**
@@ -54,7 +54,7 @@ export class Source {
     const isDue = this.#isAnswered
       ? isWaiting || this.#hasMore || this.#ticks >= PAUSE_TICKS
       : this.#ticks >= PATIENCE_TICKS;
-    const isEarly = this.#age < PATIENCE_TICKS && members.includes(this.#parts.id);
+    const isEarly = this.#unfedTicks < PATIENCE_TICKS && members.includes(this.#parts.id);
     if (!isDue || isEarly) return undefined;
     const known = this.#contacts(members, isWaiting);
     const knownMembers = known.filter((id) => members.includes(id));
@@ -69,7 +69,8 @@ export class Source {
   }
 
   /** Bytes of a node's are coming. */
-  coming(from: string): void {
+  coming(from: string, leads: boolean): void {
+    if (leads) this.#unfedTicks = 0;
     if (from === this.#asked && !this.#isAnswered) this.#ticks = 0;
   }
 

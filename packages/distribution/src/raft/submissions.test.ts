@@ -4,10 +4,12 @@ import { decode } from '../binary.js';
 import { commandForm } from './forms.js';
 import { Submissions } from './submissions.js';
 
+const OPTIONS = { tickMs: 50, leaseMs: 10_000, leaseWaitersMax: 1 };
+
 it('a batch holds what is proposed until it is due, up to the size of one command', () => {
   const { clock } = virtualTime();
   const submissions =
-    new Submissions({ clock, commandBytesMax: 16, pendingMax: 9, leaseWaitersMax: 1 });
+    new Submissions({ ...OPTIONS, clock, commandBytesMax: 16, pendingMax: 9 });
   submissions.begin({ node: 'a', boot: 1 });
   const results: unknown[] = [];
   const caller = { resolve: (index: number) => results.push(index), reject: results.push };
@@ -27,7 +29,7 @@ it('a batch holds what is proposed until it is due, up to the size of one comman
 it.each([['slow', 0], ['lost', 2]])('SUBMISSIONS-1: of a %s backlog, %i go again', (how, n) => {
   const { clock } = virtualTime();
   const submissions =
-    new Submissions({ clock, commandBytesMax: 50_000, pendingMax: 9, leaseWaitersMax: 1 });
+    new Submissions({ ...OPTIONS, clock, commandBytesMax: 50_000, pendingMax: 9 });
   const propose = (): void =>
     submissions.propose(new Uint8Array(50_000), { resolve: () => 0, reject: () => 0 });
   submissions.begin({ node: 'a', boot: 1 });
@@ -49,7 +51,7 @@ it.each([['slow', 0], ['lost', 2]])('SUBMISSIONS-1: of a %s backlog, %i go again
 it('CONSENSUS-6: a claim that is taken back gets no lease, and leaves its room', () => {
   const { clock } = virtualTime();
   const submissions =
-    new Submissions({ clock, commandBytesMax: 9, pendingMax: 1, leaseWaitersMax: 1 });
+    new Submissions({ ...OPTIONS, clock, commandBytesMax: 9, pendingMax: 1 });
   const caller = { resolve: () => 0, reject: () => 0 };
   submissions.begin({ node: 'a', boot: 1 });
   for (const claim of [1, 3]) {
@@ -63,7 +65,7 @@ it('CONSENSUS-6: a claim that is taken back gets no lease, and leaves its room',
 function withBacklog(commands: number) {
   const { clock } = virtualTime();
   const submissions =
-    new Submissions({ clock, commandBytesMax: 2 ** 20, pendingMax: 9_999, leaseWaitersMax: 1 });
+    new Submissions({ ...OPTIONS, clock, commandBytesMax: 2 ** 20, pendingMax: 9_999 });
   const caller = { resolve: () => 0, reject: () => 0 };
   submissions.begin({ node: 'a', boot: 1 });
   for (let n = 0; n < commands; n += 1) submissions.propose(new Uint8Array(2 ** 20), caller);
@@ -112,4 +114,21 @@ it('WINDOW-1: a withdrawal does not wait, and a renewal that goes again takes no
   }
   submissions.done(1);
   expect(due('b')).toEqual([9]);
+});
+
+it.each([[10, 40], [50, 40], [100, 20]])('with ticks of %i ms a renewal goes again after %i', (
+  tickMs, ticks,
+) => {
+  const { clock } = virtualTime();
+  const submissions = new Submissions({
+    ...OPTIONS, tickMs, clock, commandBytesMax: 16, pendingMax: 9,
+  });
+  submissions.begin({ node: 'a', boot: 1 });
+  submissions.add({ kind: 'renew' }, { resolve: () => undefined, reject: () => undefined });
+  submissions.due('b');
+  const passed = Array.from({ length: ticks }, () => {
+    submissions.tick();
+    return submissions.due('b').length;
+  });
+  expect(passed.indexOf(1)).toBe(ticks - 1);
 });

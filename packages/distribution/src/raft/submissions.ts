@@ -44,14 +44,18 @@ interface Batch {
   readonly sinceMs: number;
 }
 
-type Options =
-  Pick<ResolvedRaftOptions, 'clock' | 'commandBytesMax' | 'pendingMax' | 'leaseWaitersMax'>;
+type Options = Pick<
+  ResolvedRaftOptions,
+  'clock' | 'tickMs' | 'leaseMs' | 'commandBytesMax' | 'pendingMax' | 'leaseWaitersMax'
+>;
 
 /** Signs what is asked for between two sessions, until the later has begun. */
 const NOBODY: Session = { node: '', boot: 0 };
 
 /** Until everything is passed to the same leader again: a connection may have broken. */
 const PATIENCE_TICKS = 40;
+/** It is shorter where a lease does not last that so many times: renewals may be lost too. */
+const LEASE_PATIENCES = 5;
 /** So much is passed again without asking whether it was lost. */
 const BLIND_BYTES_MAX = 64 * 1_024;
 const UNHEARD: Caller = { resolve: () => undefined, reject: () => undefined };
@@ -189,8 +193,10 @@ export class Submissions {
   }
 
   tick(): void {
+    const { tickMs, leaseMs } = this.#options;
+    const patience = Math.min(PATIENCE_TICKS, leaseMs / LEASE_PATIENCES / tickMs);
     this.#ticks += 1;
-    if (this.#ticks < PATIENCE_TICKS || this.#leader === undefined) return;
+    if (this.#ticks < patience || this.#leader === undefined) return;
     this.#ticks = 0;
     const undone = this.#undone();
     const bytes = undone.reduce((sum, { command }) => sum + command.length, 0);

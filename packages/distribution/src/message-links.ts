@@ -46,7 +46,7 @@ const PAUSE_MS = 100;
 const LINKS_MAX = 1_024;
 /** Messages that wait for one connection to be made. */
 const EARLY_MAX = 4;
-/** What goes without a notice: half a record of TLS, of which no less shows as progress. */
+/** So much goes without a notice; it is taken to arrive sooner than a sender is missed. */
 const UNNOTICED_BYTES_MAX = 8_192;
 
 interface Link<Message> {

@@ -79,7 +79,7 @@ it.for([
 });
 
 it('TRICKLE-2: those that take over half a lease cost the leader its place, once', async () => {
-  const { time, members, terms, msOf, slow } = scene({});
+  const { time, members, terms, msOf, slow } = scene({ leaseMs: 6_000 });
   const three = await Promise.all(THREE.map((id) => members.start(id, { transport: slow })));
   await time.run(3_000);
   const before = terms.size;

@@ -91,6 +91,22 @@ it('a node that is superseded loses its connections, and is told why at the next
   expect(a.refusals.superseded).toBe(1);
 });
 
+it('the bytes of a node that is superseded are no progress', async () => {
+  const { network, open, pass } = scene();
+  const transport = memoryTransport({ network });
+  const listen = transport.listen.bind(transport);
+  const below: ConnectionHandler[] = [];
+  vi.spyOn(transport, 'listen').mockImplementation((address, accept) =>
+    listen(address, (connection) => (below[0] = accept(connection))));
+  let current = 1;
+  const a = await open('a', { transport, isSuperseded: (_id, generation) => generation < current });
+  const onProgress = vi.fn<() => void>();
+  await a.service('raft').listen('a', () => ({ ...NOBODY, onProgress }));
+  await pass((await open('b', { generation: () => 1 })).service('raft').connect('a', NOBODY));
+  for (; current < 3; current += 1) below[0]?.onProgress?.();
+  expect(onProgress).toHaveBeenCalledOnce();
+});
+
 describe('CLUSTER-C1: a port refuses, and says why, a node', () => {
   it.each<[string, Partial<PortOptions>, string, string | undefined, string]>([
     [

@@ -26,7 +26,6 @@ const SLOT_WORDS = MessageSlot.size / 4;
 const THREAD_WORDS = ThreadBlock.size / 4;
 const LETTER_WORDS = ThreadLetters.size / 4;
 const TO_LOW = MessageSlot.plain.toLow;
-const ASK_THREAD = MessageSlot.plain.askThread;
 const { begun, begunCount, begunPosition, waiting } = ThreadLetters.word;
 const MESSAGE_MASK = 0xffff;
 const CAUSE_SHIFT = 24;
@@ -40,12 +39,15 @@ export const CAUSES: readonly DeadLetterCause[] = [
 export const TOLD_A_WINDOW = 10;
 const WINDOW_MS = 1_000;
 
-/** Told of a dead letter before its slot is given back, and of how many were not told before it. */
-export type LetterListener = (slot: number, cause: DeadLetterCause, untold: number) => void;
+/** What people are told of one. */
+type DeadLetter = Omit<Extract<SystemEvent, { kind: 'deadLetter' }>, 'kind' | 'worker'>;
+export type LetterAddress = Pick<DeadLetter, 'receiver' | 'message' | 'sender'>;
 
 /** One thread's end. */
 export class DeadLetters {
-  onLetter: LetterListener | undefined;
+  onLetter: ((letter: DeadLetter) => void) | undefined;
+  /** As `ActorThread.describe`, for a block that stands for an actor elsewhere. */
+  describeStandIn: ((low: number) => string | undefined) | undefined;
   readonly #words: Int32Array;
   readonly #slots: number;
   readonly #at: number;
@@ -64,10 +66,9 @@ export class DeadLetters {
     this.#clock = clock;
   }
 
-  /** Tells the listener of a message that will be ended. */
-  tell(slot: number, cause: DeadLetterCause): void {
+  /** Tells the listener of a tell that nobody takes back. */
+  tell(cause: DeadLetterCause, address: () => LetterAddress): void {
     if (this.onLetter === undefined) return;
-    if (this.#words[this.#slots + slot * SLOT_WORDS + ASK_THREAD] !== 0) return;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#windowMs >= WINDOW_MS) {
       this.#windowMs = nowMs;
@@ -80,7 +81,7 @@ export class DeadLetters {
     const untold = this.#untold;
     this.#told += 1;
     this.#untold = 0;
-    this.onLetter(slot, cause, untold);
+    this.onLetter({ cause, ...address(), untold });
   }
 
   /** Ends a message and counts it. True if its slot holds no other, and has no target any more. */
@@ -126,25 +127,26 @@ export class DeadLetters {
   }
 }
 
-/** What people are told of a dead letter. */
-export function letterEvent(
-  thread: ActorThread,
-  slot: number,
-  letter: { readonly worker: number; readonly cause: DeadLetterCause; readonly untold: number },
-): SystemEvent {
-  const { words } = thread;
+/** Of the message in a slot. */
+export function addressOf(thread: ActorThread, slot: number): LetterAddress {
+  const { words, letters } = thread;
   const at = thread.mail.slotBase + slot * SLOT_WORDS;
   const receiver = words[at + TO_LOW];
   const behaviour = words[thread.blockOf(receiver) + ActorBlock.plain.behaviour];
-  const message = words[at + MessageSlot.plain.message] & MESSAGE_MASK;
   const sender = words[at + MessageSlot.plain.fromLow];
   return {
-    kind: 'deadLetter',
-    ...letter,
-    receiver: thread.describe(receiver),
-    message: thread.programs[behaviour]?.messages[message]?.name ?? `message ${message}`,
+    receiver: letters.describeStandIn?.(receiver) ?? thread.describe(receiver),
+    message: messageName(thread, behaviour, words[at + MessageSlot.plain.message]),
     sender: sender === 0 ? undefined : thread.describe(sender),
   };
+}
+
+/** @param behaviour below 0 if it is not known @param header as a slot or a frame has it */
+export function messageName(thread: ActorThread, behaviour: number, header: number): string {
+  const index = header & MESSAGE_MASK;
+  const name = thread.programs[behaviour]?.messages[index]?.name ??
+    (behaviour < 0 ? undefined : thread.directory.messagesAt(behaviour)[index]);
+  return name ?? `message ${index}`;
 }
 
 /** The counts of all threads. */

@@ -11,6 +11,7 @@
  * A reply's slot carries its outcome in the header's `message` word, and the ask's ticket.
  */
 import { indexOfId } from './actor-id.js';
+import { addressOf } from './dead-letters.js';
 import { ActorsError } from './errors.js';
 import type { DeadLetterCause } from './contract/inspection.js';
 import type { ActorsErrorCode } from './errors.js';
@@ -207,7 +208,8 @@ export function refuseRequest(
     return;
   }
   if (returnLetter(thread, slot, cause)) return;
-  thread.letters.tell(slot, cause);
+  const isAsk = thread.words[thread.payloadWord(slot) - INLINE_WORD + ASK_THREAD] !== 0;
+  if (!isAsk) thread.letters.tell(cause, () => addressOf(thread, slot));
   endAsk(thread, slot, code, text);
   if (thread.letters.end(slot, cause)) thread.finish(slot);
 }

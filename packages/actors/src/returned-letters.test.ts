@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { actor } from './behaviour.js';
 import type { ReturnedLetter } from './contract/letters.js';
 import type { ActorRef } from './contract/ref.js';
-import { countDeadLetters, letterEvent } from './dead-letters.js';
+import { countDeadLetters } from './dead-letters.js';
 import type { ActorsError } from './errors.js';
 import { f64, ref, reply, u32, u8, value } from './kinds.js';
 import { ActorBlock } from './layouts.js';
@@ -110,12 +110,8 @@ async function stageOf(sinkWorker = 0, sizes: object = {}): Promise<Stage> {
   const behaviours = [Sink, Isolated, Source, Careless];
   const system = steppedSystem({ behaviours, workers: 2, ...sizes });
   const told: string[] = [];
-  for (const { thread } of system.workers) {
-    thread.letters.onLetter = (slot, cause) => {
-      const event = letterEvent(thread, slot, { worker: 0, cause, untold: 0 });
-      if (event.kind === 'deadLetter') told.push(event.message);
-    };
-  }
+  for (const { thread } of system.workers)
+    thread.letters.onLetter = ({ message }) => told.push(message);
   const sink = system.spawn(sinkWorker, Sink, {});
   const source = system.spawn(0, Source, { sink });
   await system.settle();

@@ -123,18 +123,19 @@ export class TracedThread extends ActorThread {
 /** Who traces a thread, and which it is. */
 export interface Tracing {
   readonly tracer: ActorTracer | undefined;
-  /** Undefined for the main thread. */
+  /** Undefined for the main and the control thread. */
   readonly worker: number | undefined;
 }
 
-/** A thread, traced if there is a tracer. @param emit told if the tracer throws */
+/** A thread, traced if there is a tracer. @param emit told of dead letters, and if that throws */
 export function threadFor(
   parts: ThreadParts,
   { tracer, worker }: Tracing,
   emit: (event: SystemEvent) => void,
 ): ActorThread {
-  if (tracer === undefined) return new ActorThread(parts);
-  const trace = new Trace(tracer, { worker, clock: parts.clock }, (text) =>
+  const trace = tracer && new Trace(tracer, { worker, clock: parts.clock }, (text) =>
     emit({ kind: 'tracerFailed', worker, text }));
-  return new TracedThread(parts, trace);
+  const thread = trace === undefined ? new ActorThread(parts) : new TracedThread(parts, trace);
+  thread.letters.onLetter = (letter) => emit({ kind: 'deadLetter', worker, ...letter });
+  return thread;
 }

@@ -40,16 +40,19 @@ export type SystemEvent =
       readonly ms: number;
     }
   /**
-   * A tell that was taken and not handled. At most 10 a second of each worker are told; `untold`
+   * A tell that was taken and not handled. At most 10 a second of each thread are told; `untold`
    * counts those that were not since its last.
    */
   | {
       readonly kind: 'deadLetter';
-      readonly worker: number;
+      /** Undefined if it died on no worker, such as on its way to another node. */
+      readonly worker: number | undefined;
       readonly cause: DeadLetterCause;
+      /** Such as `Counter#7`, or `Counter#7 on b`. */
       readonly receiver: string;
+      /** Its number, as in `message 2`, where the name is not known. */
       readonly message: string;
-      /** Undefined for what no actor's turn sent. */
+      /** Undefined for what no actor's turn sent, and for what has been on a link. */
       readonly sender: string | undefined;
       readonly untold: number;
     }

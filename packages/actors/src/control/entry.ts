@@ -46,6 +46,8 @@ try {
     // Stand-ins with mail are scheduled here.
     runQueue: place && new RunQueue(memory.blockCount),
   });
+  thread.letters.onLetter = (letter) =>
+    post({ kind: 'event', event: { kind: 'deadLetter', worker: undefined, ...letter } });
   const workerEntry = new URL(import.meta.resolve('#worker'));
   const yieldCpu = place && nodeCpuYield(data.shared);
   const poller = yieldCpu && new Poller(clock, yieldCpu);

@@ -11,11 +11,11 @@
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
+import { messageName } from '../dead-letters.js';
 import { ActorsError } from '../errors.js';
 import { MessageSlot } from '../layouts.js';
 import { isOverLimit } from '../memory.js';
 import { BY_REFERENCE, HOLDS_REFS, RETURNED_MESSAGE, SERIES, TIMER_MESSAGE } from '../phases.js';
-import { refuseRequest } from '../reply.js';
 import { causeBits, postLetter, takesLetters, WITHOUT_PAYLOAD } from '../returned-letters.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
@@ -30,7 +30,7 @@ import type { Frame } from './frame.js';
 import type { Peer, StandIn } from './peer.js';
 import type { Shapes } from './shapes.js';
 import { setHandedOut } from './stand-in-marks.js';
-import { ifRoom } from './stand-ins.js';
+import { describeFar, ifRoom } from './stand-ins.js';
 import { WaitingLetters } from './waiting-letters.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
@@ -66,6 +66,7 @@ interface Written {
 
 /** A message of this node's that is dead. */
 interface Dead {
+  readonly peer: Peer;
   readonly sender: IdWords;
   /** Of its receiver. */
   readonly standIn: StandIn | undefined;
@@ -137,7 +138,7 @@ export class Letters {
 
   /** A message that this node has sent came back: it is dead here. */
   returned(peer: Peer, frame: Frame, cause: DeadLetterCause): void {
-    const dead = { sender: this.#senderIn(frame), standIn: lastKnown(peer, frame), cause };
+    const dead = { peer, sender: this.#senderIn(frame), standIn: lastKnown(peer, frame), cause };
     if (!this.#hasSender(dead)) return this.#bury(dead, frame);
     this.#handOut(dead.standIn ?? ENDED);
     this.waiting.offer(peer.id, dead.sender, frame, (kept, mayWait) =>
@@ -182,14 +183,22 @@ export class Letters {
 
   /** Of one that nobody takes back. */
   #bury(dead: Dead, frame: Frame): void {
-    const { standIn, cause } = dead;
-    if (standIn === undefined) return this.#thread.letters.count(cause);
+    const thread = this.#thread;
+    const { peer, standIn, cause } = dead;
+    const behaviour = standIn?.behaviour ?? -1;
+    thread.letters.tell(cause, () => ({
+      receiver: describeFar(thread, { peer, behaviour, actor: frame }),
+      message: messageName(thread, behaviour, frame.detail),
+      sender: undefined,
+    }));
+    if (standIn === undefined) return thread.letters.count(cause);
     const header = frame.detail & LETTER_BITS;
     const payload = this.#payloadOf(dead, frame);
     const slot =
       this.#write({ from: NOBODY, header, index: 0, receiver: 0, payload }, false, cause);
     this.#address(slot, standIn);
-    refuseRequest(this.#thread, slot, 'ACTORS_EXITED', 'was not delivered', cause);
+    thread.letters.end(slot, cause);
+    thread.finish(slot);
   }
 
   #hasSender({ sender: { low, high } }: Dead): boolean {

@@ -518,3 +518,28 @@ test('an actor elsewhere has a name here, and who tells it can wait for room', a
   await settled(nodes, Promise.all(told));
   expect(await settled(nodes, counter.ask.get())).toBe(1_000);
 });
+
+test.for([
+  { cause: 'waiting', how: 'comes after its actor has ended' },
+  { cause: 'notDelivered', how: 'waits for a node that is gone' },
+])('LETTERS-3: a tell that $how is told of where it was sent', async ({ cause }) => {
+  const nodes = cluster('a', 'b');
+  const [a, b] = [nodes.system('a'), nodes.system('b')];
+  const own = [0, 1, 2].map(() => b.spawn(0, Counter, { count: 0 })).at(-1) as ActorRef;
+  b.main.names.register('counter', own);
+  const counter = a.actorOn('b', 'counter', Counter);
+  await nodes.settle();
+  if (cause === 'waiting') b.exit(own, 'normal');
+  else nodes.change('b', 'suspect');
+  b.step(0);
+  counter.tell.increment({ by: 1 });
+  const asked = counter.ask.get().catch(() => 'failed');
+  await nodes.settle();
+  nodes.change('b', 'gone');
+  expect(await settled(nodes, asked)).toBe('failed');
+  const letters = [a, b].map(({ events }) => events.filter(({ kind }) => kind === 'deadLetter'));
+  expect(letters).toEqual([[{
+    kind: 'deadLetter', worker: undefined, cause, receiver: `Counter#${own.id.index} on b`,
+    message: 'increment', sender: undefined, untold: 0,
+  }], []]);
+});

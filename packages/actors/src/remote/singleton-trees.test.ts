@@ -119,7 +119,7 @@ test('SINGLETON-TREE-1: who is fenced before the next look is no failure of its 
   expect(a.events).toEqual([{
     kind: 'exit', actor: 'Office', reason: 'killed',
     text: 'its lease is not held for certain any more',
-  }]);
+  }, expect.objectContaining({ kind: 'deadLetter', message: 'order' })]);
 });
 
 test('SINGLETON-TREE-2: a tree that gave up moves, and is back at a lone node', async () => {

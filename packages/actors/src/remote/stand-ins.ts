@@ -40,10 +40,16 @@ export class StandIns {
   readonly #thread: ActorThread;
   readonly #finalEnd: FinalEnd;
   readonly #byIndex = new Map<number, StandIn>();
+  /** While its mail is refused at its end. */
+  #ending: StandIn | undefined;
 
   constructor(thread: ActorThread) {
     this.#thread = thread;
     this.#finalEnd = createFinalEnd(thread);
+    thread.letters.describeStandIn = (low) => {
+      const standIn = this.#ending?.low === low ? this.#ending : this.at(indexOfId(low));
+      return standIn && describeFar(thread, standIn);
+    };
   }
 
   at(index: number): StandIn | undefined {
@@ -241,8 +247,19 @@ export class StandIns {
     this.#thread.dropped.clear(index);
     // Monitors know an exit again by its start, if that had completed.
     const event = !exit.hasRun && wasTold(standIn, exit) ? 0 : eventOf(exit, incarnation);
+    this.#ending = standIn;
     this.#finalEnd(index, reason, text === '' ? undefined : text, event);
+    this.#ending = undefined;
   }
+}
+
+/** An actor of another node, for people. @param behaviour below 0 if it is not known any more */
+export function describeFar(
+  thread: ActorThread,
+  { peer, behaviour, actor }: Pick<StandIn, 'peer' | 'behaviour' | 'actor'>,
+): string {
+  const index = actor === undefined ? '' : `#${indexOfId(actor.low)}`;
+  return `${thread.behaviourName(behaviour)}${index} on ${peer.id}`;
 }
 
 /** True for an end that repeats the actor's last exit. */

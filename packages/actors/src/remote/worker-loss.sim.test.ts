@@ -70,7 +70,7 @@ const SIZES = { workers: 2, maxActors: 128, slots: 2_048, heapMiB: 8, relations:
 const TREE = supervisor({ children: [child('a', Dweller, 'child')] });
 const KEYS = ['k0', 'k1', 'k2'];
 const ENDS = /^(\d+|ACTORS_EXITED|ACTORS_UNREACHABLE|ACTORS_RESTARTED)$/;
-const EVENTS = ['workerLost', 'exit', 'restart', 'longTurn'];
+const EVENTS = ['workerLost', 'exit', 'restart', 'longTurn', 'deadLetter'];
 const STEPS_MAX = 100_000;
 const NODES = ['a', 'b', 'c'];
 

@@ -249,7 +249,7 @@ describe('supervision', () => {
     await system.settle();
     expect(await count).toBe(1);
     expect([left.incarnation, tree.ref('right').incarnation]).toEqual([2, 2]);
-    expect(system.events.map(({ kind }) => kind)).toEqual(['restart']);
+    expect(system.events.map(({ kind }) => kind)).toEqual(['deadLetter', 'restart']);
     const children = tree.whichChildren();
     await system.settle();
     expect((await children).map(({ id, state }) => [id, state])).toEqual([
@@ -270,7 +270,8 @@ describe('supervision', () => {
       expect([await left.ask.count(), await right.ask.count(), added]).toEqual([
         expect.toBeOneOf([0, 1]), expect.toBeOneOf([0, 1]), 2,
       ]);
-      const kinds = system.events.map(({ kind }) => kind);
+      const kinds = system.events.flatMap((event) =>
+        (event.kind === 'deadLetter' && event.message === 'crash' ? [] : [event.kind]));
       expect([kinds.length <= 2, new Set(kinds)]).toEqual([true, new Set(['restart'])]);
     });
   });

@@ -164,8 +164,9 @@ function check({ main, events }: SteppedSystem): void {
   const unexplained = terminated.map((exit) => exit.replace(/ \d+ /, ' '))
     .filter((exit) => !exit.endsWith('shutdown') && !causes.has(exit));
   expect(unexplained, 'exits without a cause').toEqual([]);
-  const others = events.filter((event) => event.kind !== 'restart' || event.reason !== 'crashed');
-  expect(others, 'events but the restarts after crashes').toEqual([]);
+  const others = events.filter((event) =>
+    (event.kind === 'restart' ? event.reason !== 'crashed' : event.kind !== 'deadLetter'));
+  expect(others, 'events but dead letters and the restarts after crashes').toEqual([]);
   expect([actors.used, slots.used, main.relations.records.used], 'left').toEqual([0, 0, 0]);
 }
 

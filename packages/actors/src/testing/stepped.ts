@@ -306,7 +306,7 @@ class Stepped implements SteppedSystem {
     const random = seededRandom((this.#options.seed ?? 0) * 2 * MAX_WORKERS + index);
     const { checks, tracer } = this.#options;
     const parts = { memory, index, clock, timers, random, runQueue, checks };
-    const worker = index === MAIN_THREAD ? undefined : workerOf(index);
+    const worker = index === MAIN_THREAD || index === CONTROL_THREAD ? undefined : workerOf(index);
     const thread = threadFor(
       { ...parts, askTimeoutMs: ASK_TIMEOUT_MS },
       { tracer: index === CONTROL_THREAD ? undefined : tracer, worker },

@@ -3,7 +3,6 @@ import { setImmediate } from 'node:timers';
 import {
   nodeClock, nodeCpuYield, nodeThreads, nodeTimers, ownThread, seededRandom,
 } from '@ganglion/runtime';
-import { letterEvent } from '../dead-letters.js';
 import { textOf } from '../errors.js';
 import { GuardedQueue } from '../guarded-queue.js';
 import { SystemMemory } from '../memory.js';
@@ -76,8 +75,6 @@ const scheduler = new Scheduler(
 );
 thread.actorTimers.onRefused = (count, text) =>
   post({ kind: 'event', event: { kind: 'timersRefused', worker: data.worker, count, text } });
-thread.letters.onLetter = (slot, cause, untold) =>
-  post({ kind: 'event', event: letterEvent(thread, slot, { worker, cause, untold }) });
 // In a cluster the control thread carries mail for other nodes, and the main thread may be awake.
 const isNode = outside.cluster !== undefined;
 const others = isNode ? 2 : 0;

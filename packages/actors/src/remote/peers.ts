@@ -7,7 +7,7 @@ import type { Parcel } from './pack.js';
 import { Peer } from './peer.js';
 import type { PeerParts } from './peer.js';
 
-/** Nodes that are remembered when they are gone; an earlier one is a stranger (STRANGER-1). */
+/** Starts of nodes that are remembered when gone; an earlier one is a stranger (STRANGER-1). */
 export const GONE_MAX = 1_024;
 /** After so long only id and number are: its stand-ins take up to 200 kB. */
 export const GONE_WHOLE_MS = 60_000;
@@ -22,10 +22,10 @@ export class Peers {
   readonly #packs: Pack[] = [];
   #made = 0;
   readonly #byId = new Map<string, Peer>();
-  /** The last one of each id that is gone, for what a link still gives back. */
-  readonly #gone = new Map<string, Peer>();
-  /** Those of them that are still whole, by id, and when they went. */
-  readonly #goneMs = new Map<string, number>();
+  /** By number, for what a link gives back: several starts of an id may go meanwhile. */
+  readonly #gone = new Map<number, Peer>();
+  /** Those of them that are still whole, and when they went. */
+  readonly #goneMs = new Map<number, number>();
   readonly #looped: Parcel[] = [];
   #all: readonly Peer[] | undefined;
 
@@ -73,9 +73,9 @@ export class Peers {
     return this.all.find((peer) => peer.number === number && peer !== this.self);
   }
 
-  /** True for the last start of a node that is gone. */
+  /** True for a start of a node that is gone. */
   isGone(number: number): boolean {
-    return [...this.#gone.values()].some((peer) => peer.number === number);
+    return this.#gone.has(number);
   }
 
   /** Takes in what is new of a node; undefined for one that is gone and was never met. */
@@ -95,27 +95,28 @@ export class Peers {
     this.#byId.delete(peer.id);
     this.#all = undefined;
     this.#trimGone(nowMs);
-    this.#goneMs.set(peer.id, nowMs);
-    this.#gone.delete(peer.id);
-    this.#gone.set(peer.id, peer);
+    this.#goneMs.set(peer.number, nowMs);
+    this.#gone.delete(peer.number);
+    this.#gone.set(peer.number, peer);
     const [oldest] = this.#gone.keys();
     if (this.#gone.size > GONE_MAX && oldest !== undefined) this.#gone.delete(oldest);
   }
 
   /** Whom a frame was for that came back: one start of a node may have followed another. */
   addressee(id: string, { high }: IdWords): Peer | undefined {
-    const known = [this.#byId.get(id), this.#gone.get(id)];
-    return known.find((peer) => peer?.number === high >>> 16) ?? known[0];
+    const number = high >>> 16;
+    const known = [this.#byId.get(id), this.#gone.get(number)];
+    return known.find((peer) => peer?.id === id && peer.number === number) ?? known[0];
   }
 
   /** What their links gave back has been undone. Mail that still waits keeps its own `Peer`. */
   #trimGone(nowMs: number): void {
-    for (const [id, sinceMs] of this.#goneMs) {
-      const peer = this.#gone.get(id);
+    for (const [number, sinceMs] of this.#goneMs) {
+      const peer = this.#gone.get(number);
       if (nowMs >= sinceMs + KEPT.ms) peer?.ended.trim();
       if (nowMs < sinceMs + GONE_WHOLE_MS) continue;
-      this.#goneMs.delete(id);
-      if (peer !== undefined) this.#gone.set(id, peer.blank());
+      this.#goneMs.delete(number);
+      if (peer !== undefined) this.#gone.set(number, peer.blank());
     }
   }
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { idLow } from '../actor-id.js';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
-import { fillHeap, near, standIn, Total } from '../fixtures/near-node.js';
+import { FAR, fillHeap, near, standIn, Total } from '../fixtures/near-node.js';
 import type { Near } from '../fixtures/near-node.js';
 import { systemStats } from '../inspect.js';
 import { ref } from '../kinds.js';
@@ -160,6 +160,20 @@ test('RECEPTION-4: what a link gives back at once takes several steps', async ()
   for (const frame of frames) link.handler?.returned('far', frame, 'unknown');
   expect(systemStats(system.main).deadLetters.unknown)
     .toBe(Math.ceil(UNDONE_BYTES / frames[0].length));
+  await pass(node);
+  expect(payloads).toEqual(numbered(frames.length));
+});
+
+test.for([
+  { ends: ['gone'] }, { ends: ['gone', 'alive'] },
+] as const)('RECEPTION-4: none is lost for later starts of the node: $ends', async ({ ends }) => {
+  const node = await afterWriting();
+  const { link, adding } = node;
+  link.handler?.changed({ id: 'far', number: FAR, state: 'gone' });
+  const frames = Array.from({ length: 3_000 }, (_, by) => encodeFrame(FrameKind.tell, adding(by)));
+  for (const frame of frames) link.handler?.returned('far', frame, 'unknown');
+  for (const [n, end] of ends.entries()) for (const state of ['suspect', end] as const)
+    link.handler?.changed({ id: 'far', number: FAR + 1 + n, state });
   await pass(node);
   expect(payloads).toEqual(numbered(frames.length));
 });

@@ -8,6 +8,7 @@ import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { Placement } from '../worker-threads.js';
 import { isLetGo } from './let-go.js';
+import type { Peer } from './peer.js';
 
 const { scheduled } = ActorBlock.plain;
 const { phase } = ActorBlock.word;
@@ -27,11 +28,16 @@ export interface ShardedType {
   readonly behaviour: number;
 }
 
+interface Started extends IdWords {
+  /** Who has asked for it, and so may have mail on the way. */
+  users: readonly Peer[];
+}
+
 /** See the file's header. */
 export class ShardActors {
   readonly #parts: ShardActorsParts;
   readonly #type: ShardedType;
-  readonly #byKey = new Map<string, IdWords>();
+  readonly #byKey = new Map<string, Started>();
   readonly #dismissed = new Set<IdWords>();
   #sweepAt = SWEEP_AT;
 
@@ -44,17 +50,18 @@ export class ShardActors {
    * The actor of a key, started if it does not run; undefined while it ends.
    * @throws ActorsError for want of room
    */
-  open(key: string, epoch: number): IdWords | undefined {
+  open(user: Peer, key: string, epoch: number): IdWords | undefined {
     const { thread, place } = this.#parts;
     const known = this.#byKey.get(key);
     if (known !== undefined && thread.isAlive(known.low, known.high)) {
       const isEnding = thread.words[thread.blockOf(known.low) + phase] === Phase.terminating;
+      if (!known.users.includes(user)) known.users = known.users.concat(user);
       return isEnding ? undefined : known;
     }
     const bytes = thread.encode(key, () => `the key ${key} of ${this.#type.name}`);
     const image = { behaviour: this.#type.behaviour, stateBytes: 0, bytes };
     const own = placeActor(thread, image, { placement: place(), restartType: 0, parent: 0, epoch });
-    this.#byKey.set(key, own);
+    this.#byKey.set(key, { low: own.low, high: own.high, users: [user] });
     if (this.#byKey.size >= this.#sweepAt) this.#sweepAt = Math.max(SWEEP_AT, 2 * this.sweep());
     return own;
   }
@@ -71,8 +78,11 @@ export class ShardActors {
     return this.#byKey.size;
   }
 
-  /** Shuts down those that have nothing to do. @returns the others' messages and turns */
-  dismissIdle(): number {
+  /**
+   * Shuts down those that have nothing to do.
+   * @returns the others' messages and turns; Infinity while one has a user that may still send
+   */
+  dismissIdle(maySend: (user: Peer) => boolean): number {
     const { thread } = this.#parts;
     const awaited = this.#parts.awaited();
     let backlog = 0;
@@ -82,8 +92,9 @@ export class ShardActors {
       const waiting = Math.max(0, waitingFor(thread, indexOfId(own.low)));
       const busy = thread.words[thread.blockOf(own.low) + scheduled];
       const work = waiting + busy + (awaited.get(idKey(own.low, own.high)) ?? 0);
-      if (work === 0) this.#dismiss(own);
-      else if (thread.isAlive(own.low, own.high)) backlog += work;
+      const coming = own.users.some(maySend) ? Infinity : 0;
+      if (work + coming === 0) this.#dismiss(own);
+      else if (thread.isAlive(own.low, own.high)) backlog += work + coming;
     }
     return backlog;
   }

@@ -249,6 +249,24 @@ test('SHARD-3: a move waits for mail that is long on its way', async () => {
   expect(await scene.nodeOf(IDLE)).toBe(3);
 });
 
+test('SHARD-7: only the keys that the slow node has used wait for it', async () => {
+  await withSlowSender();
+  await scene.pass(1_000);
+  const c = scene.nodes.system('c');
+  expect(await scene.soon(scene.epochOf(BUSY, c))).toBeGreaterThan(0);
+  expect(await scene.soon(scene.epochOf(IDLE, c))).toBe(undefined);
+});
+
+test('SHARD-3: a move waits for a slow node that was not the first to use a key', async () => {
+  scene = new Scene();
+  await scene.join('b');
+  await scene.soon(scene.epochOf(IDLE, scene.nodes.system('b')));
+  await scene.nodeOf(IDLE);
+  delayWayToHolder();
+  await scene.join('c', 3_000);
+  expect(scene.lives).toEqual([`+${IDLE}`]);
+});
+
 test('SHARD-3: it waits for 10 s at most', async () => {
   await withSlowSender();
   await scene.pass(9_000);

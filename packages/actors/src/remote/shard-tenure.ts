@@ -5,8 +5,8 @@
  *   more, each actor handles the mail that it has and is shut down, the lease is released. For
  *   each of that there is a limit, which for the mail is one of standing still; mail that comes
  *   later goes back to its senders.
- * SHARD-7: actors that take long for that, the stragglers, hold up no other key: they go on under
- *   a second lease, and the shard's is released (decision 0054).
+ * SHARD-7: actors that take long for that or have a slow user, the stragglers, hold up no other
+ *   key: they go on under a second lease, and the shard's is released (decision 0054).
  * SHARD-8 (CLUSTER-C6): a holder starts an actor only if, since it has had the shard's lease, it
  *   has had the second one too, or who has that has said that the key is no straggler's.
  */
@@ -24,7 +24,7 @@ import { until } from './until.js';
 
 /** Until the other nodes have answered, of whom none runs a user's code for that. */
 export const ANSWER_MS = 1_000;
-/** The same for a user that is alive: question and answer wait behind all mail on their links. */
+/** The same for an actor's user that is alive: question and answer wait behind all their mail. */
 const SLOW_ANSWER_MS = 10_000;
 /** Until actors have less mail than before, and until they have shut down. */
 export const REST_MS = 5_000;
@@ -65,8 +65,6 @@ export class ShardTenure {
   readonly #actors: ShardActors;
   /** Who may still send to its actors. */
   readonly #senders = new Set<Peer>();
-  /** Who has asked for one of its actors, and so may have mail on the way. */
-  readonly #users = new Set<Peer>();
   readonly #over = new AbortController();
   #state: State = 'wanted';
   /** What its actors run under. */
@@ -111,9 +109,7 @@ export class ShardTenure {
   /** As `ShardActors.open`; undefined too if it may not. */
   open(asker: Peer, key: string): IdWords | undefined {
     const mayStart = this.#isServing && this.#lease?.isHeld() === true && !this.#isStraggler(key);
-    if (!mayStart) return undefined;
-    this.#users.add(asker);
-    return this.#actors.open(key, this.#epoch);
+    return mayStart ? this.#actors.open(asker, key, this.#epoch) : undefined;
   }
 
   /** Says that it starts actors, if it does. */
@@ -142,7 +138,6 @@ export class ShardTenure {
   /** A node sends no more. */
   forget(peer: Peer): void {
     this.#senders.delete(peer);
-    this.#users.delete(peer);
   }
 
   get #name(): string {
@@ -165,13 +160,6 @@ export class ShardTenure {
   get #mustStay(): boolean {
     const hasTime = this.#isPatient || this.#shard.deadlineMs() === Infinity;
     return this.#state === 'shared' && hasTime && this.#actors.sweep() > 0;
-  }
-
-  /** True while mail for its actors may be on its way, and there is time for that. */
-  get #awaitsMail(): boolean {
-    const hasTime = this.#parts.thread.clock.monotonicMs() < this.#shard.deadlineMs();
-    return hasTime &&
-      [...this.#senders].some((peer) => peer.state === 'alive' && this.#users.has(peer));
   }
 
   /** The stragglers' lease, held; undefined if the tenure or the system ends before. */
@@ -202,7 +190,6 @@ export class ShardTenure {
     for (const peer of peers()) this.#senders.add(peer);
     this.#tell(FrameKind.close, peers());
     await until(thread, ANSWER_MS, () => this.#senders.size === 0);
-    await until(thread, SLOW_ANSWER_MS - ANSWER_MS, () => !this.#awaitsMail);
     const slow = thread.timers.after(STRAGGLE_MS, () => void this.#straggle());
     await this.#drain();
     this.#actors.dismissAll();
@@ -215,9 +202,12 @@ export class ShardTenure {
   #drain(): Promise<void> {
     const { thread } = this.#parts;
     let [least, endMs] = [Infinity, 0];
+    const answeredMs = thread.clock.monotonicMs() + SLOW_ANSWER_MS - ANSWER_MS;
     return until(thread, Infinity, () => {
-      const [backlog, nowMs] = [this.#actors.dismissIdle(), thread.clock.monotonicMs()];
-      if (backlog < least) [least, endMs] = [backlog, nowMs + REST_MS];
+      const nowMs = thread.clock.monotonicMs();
+      const backlog = this.#actors.dismissIdle((user) =>
+        nowMs < answeredMs && user.state === 'alive' && this.#senders.has(user));
+      if (backlog < least || backlog === Infinity) [least, endMs] = [backlog, nowMs + REST_MS];
       return backlog === 0 || nowMs >= Math.min(endMs, this.#shard.deadlineMs());
     });
   }

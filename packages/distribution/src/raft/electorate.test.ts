@@ -60,6 +60,20 @@ it('ELECTORATE-3: learners vote once they have what was committed at their first
   expect(electorate.promotion(group('a', 'bc')), 'it was away').toBeUndefined();
 });
 
+it('ELECTORATE-3: a learner of old needs what was committed when a third member came', () => {
+  const { electorate, hear, wait } = scene();
+  wait(5);
+  for (const committed of [5, 100]) {
+    hear('b', 'appended', 5);
+    wait(committed, 8);
+  }
+  expect(electorate.after(group('a', 'b'), { add: 'c' })).toEqual(group('a', 'bc'));
+  wait(200, 1);
+  expect(electorate.promotion(group('a', 'bc'))).toBeUndefined();
+  hear('b', 'appended', 100);
+  expect(electorate.promotion(group('a', 'bc'))).toEqual(group('abc'));
+});
+
 it('ELECTORATE-3: voters that lag keep their votes', () => {
   const { electorate, hear, wait } = scene();
   wait(5);

@@ -6,8 +6,9 @@
  * ELECTORATE-2: a removal that changes who votes waits until most of the new voters have answered
  *   after it was asked for. They may else be those of the group that have just died.
  * ELECTORATE-3: a learner counts once it has what was committed when it began to answer, or
- *   commands would wait while it catches up (Ongaro's dissertation, section 4.2.1). That mark does
- *   not move: a leader that votes alone waits for nobody, and could outrun the others for ever.
+ *   commands would wait while it catches up (Ongaro's dissertation, section 4.2.1). That mark moves
+ *   only when a member is added, which may give it a vote long after that answer. Else it stays: a
+ *   leader that votes alone waits for nobody, and could outrun the others for ever.
  */
 import type { MemberChange } from '../contract.js';
 import { isMajorityWithout, isVoter, membersOf } from './configuration.js';
@@ -69,6 +70,7 @@ export class Electorate {
 
   /** The configuration after a change; undefined while that has to wait. */
   after(now: Configuration, change: MemberChange): Configuration | undefined {
+    if ('add' in change) for (const id of this.#marks.keys()) this.#marks.set(id, this.#committed);
     const next = this.#choose(now, change);
     const isEarly = isShort(next) && this.#ticks < SILENT_TICKS;
     // Whoever wants the last member to go waits for another one.

@@ -16,7 +16,7 @@ const LOGS = [
   ['a snapshot', { snapshotBytes: BYTES, trailingEntries: 0 }],
 ] as const;
 
-function scene(options: Partial<RaftOptions>) {
+function scene(options: Partial<RaftOptions>, bytesPerMs = BYTES_PER_MS) {
   const time = virtualTime();
   const { clock, timers } = time;
   const network =
@@ -36,7 +36,7 @@ function scene(options: Partial<RaftOptions>) {
     await time.run(100_000);
     return ms;
   };
-  return { time, members, terms, msOf, slow: slowTransport(transport, timers, BYTES_PER_MS) };
+  return { time, members, terms, msOf, slow: slowTransport(transport, timers, bytesPerMs) };
 }
 
 function proposeAll(member: Consensus | undefined): Promise<unknown> {
@@ -76,6 +76,17 @@ it.for([
   expect.soft(ms).toBeLessThan(ways * BYTES / BYTES_PER_MS + 1_000);
   expect.soft([...terms]).toEqual(before);
   expect.soft(slow.counted.bytes / BYTES).toBeCloseTo(ways, 1);
+});
+
+it('SUBMISSIONS-1: commands of 30 kB go once over a link that takes 3 s for each', async () => {
+  const { time, members, msOf, slow } = scene({}, 10);
+  const two = await Promise.all(['a', 'b'].map((id) => members.start(id, { transport: slow })));
+  await time.run(3_000);
+  const follower = two.find((member) => member.status().role === 'follower');
+  const propose = async (): Promise<void> => {
+    for (let n = 0; n < COMMANDS; n += 1) await follower?.propose(new Uint8Array(30_000));
+  };
+  expect(await msOf(propose())).toBeLessThan(COMMANDS * 2 * 3_000 * 1.25);
 });
 
 it('TRICKLE-2: those that take over half a lease cost the leader its place, once', async () => {

@@ -56,8 +56,8 @@ const NOBODY: Session = { node: '', boot: 0 };
 const PATIENCE_TICKS = 40;
 /** It is shorter where a lease does not last that so many times: renewals may be lost too. */
 const LEASE_PATIENCES = 5;
-/** So much is passed again without asking whether it was lost. */
-const BLIND_BYTES_MAX = 64 * 1_024;
+/** So much is passed again without asking whether it was lost: 2 kB/s, which any link bears. */
+const BLIND_BYTES_MAX = 4 * 1_024;
 const UNHEARD: Caller = { resolve: () => undefined, reject: () => undefined };
 /** Of the renewal of SUBMISSIONS-1. */
 const PROBER: Caller = { ...UNHEARD };

@@ -1,5 +1,5 @@
 /** A key-value store that each member of a group computes from what the group commits. */
-import type { Consensus } from '../contract.js';
+import type { Consensus, Topic } from '../contract.js';
 import type { KeyValueInput, RegisterOutput } from './model.js';
 
 export type StoreInput = KeyValueInput<number>;
@@ -14,34 +14,42 @@ export interface Answer {
 /** Commands whose results are kept for those who have proposed them. */
 const RESULTS_MAX = 10_000;
 
+/** One of so many values is written by a command so long that a notice goes before it. */
+const LONG_SHARE = 32;
+const LONG_LENGTH = 12_000;
+
 /** What stands for a change in the log. */
 export function commandOf(input: StoreInput): string {
-  return JSON.stringify(input);
+  const isLong = input.kind === 'write' && (input.value + 1) % LONG_SHARE === 0;
+  return JSON.stringify(input).padEnd(isLong ? LONG_LENGTH : 0);
 }
 
 /** See the file's header. */
 export class Replica {
-  readonly #consensus: Consensus;
+  readonly #consensus: Consensus | Topic;
   readonly #values = new Map<string, number>();
   readonly #results = new Map<number, StoreOutput>();
   #waiting: { readonly index: number; readonly resolve: () => void }[] = [];
   readonly #decoder = new TextDecoder();
-  /** The last command that it has applied. */
+  /** The last command that it has applied, or passed as another topic's (TOPIC-1). */
   applied = 0;
 
-  constructor(consensus: Consensus) {
+  constructor(consensus: Consensus | Topic) {
     this.#consensus = consensus;
   }
 
   /** Applies what is committed, until the consensus stops. @param each is told of each command */
   async run(each: (index: number, text: string, output: StoreOutput) => void): Promise<void> {
-    for await (const { index, command } of this.#consensus.committed(1)) {
-      const text = this.#decoder.decode(command);
-      const output = this.#apply(JSON.parse(text) as StoreInput); // its own text
-      this.#results.set(index, output);
+    const log = this.#consensus;
+    for await (const { index, command } of 'entries' in log ? log.entries(1) : log.committed(1)) {
+      if (command !== undefined) {
+        const text = this.#decoder.decode(command);
+        const output = this.#apply(JSON.parse(text) as StoreInput); // its own text
+        this.#results.set(index, output);
+        each(index, text, output);
+      }
       this.#results.delete(index - RESULTS_MAX);
       this.applied = index;
-      each(index, text, output);
       if (this.#waiting.some((waiter) => waiter.index <= index)) this.#wake();
     }
   }

@@ -1,10 +1,13 @@
 /** Whole clusters whose nodes are broken on purpose, and the faults that sound ones meet. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { KeepAlive } from '../keep-alive.js';
+import { Visitor } from '../links/visitor.js';
 import { RaftLog } from '../raft/raft-log.js';
 import { RaftNode } from '../raft/raft-node.js';
+import { RaftStore } from '../raft/raft-store.js';
 import type { ProgramMaker } from './cluster-program.js';
 import { simulateCluster } from './cluster-simulation.js';
+import { leaseProgram } from './lease-program.js';
 import { Replica } from './replica.js';
 import { storeProgram } from './store-program.js';
 
@@ -90,6 +93,52 @@ describe('CLUSTER-C9: the simulation of clusters', { tags: 'long' }, () => {
     const found: string[] = [];
     for (const seed of seeds) found.push(...await silenced(seed));
     expect(found).toContainEqual(expect.stringMatching(/^window 1: /));
+  });
+
+  it('has freezes that outlast a lease', async () => {
+    let longestMs = 0;
+    const sleeper: ProgramMaker = ({ clock }) => ({
+      run: async ({ parts: { timers } }) => {
+        for (;;) {
+          const sinceMs = clock.monotonicMs();
+          await timers.sleep(1_000);
+          longestMs = Math.max(longestMs, clock.monotonicMs() - sinceMs);
+        }
+      },
+      crashed: () => undefined,
+      missing: () => undefined,
+      finish: () => ({}),
+    });
+    const isMet = (): boolean => longestMs > 20_000;
+    for (let seed = 1; seed <= TRIES && !isMet(); seed += 1) {
+      const { violations } = await simulateCluster({
+        seed, nodes: 3, windows: 2, faults: ['freeze'], programs: [sleeper, leaseProgram],
+      });
+      expect(violations).toEqual([]);
+    }
+    expect(longestMs).toBeGreaterThan(20_000);
+  });
+
+  it('finds nodes that take a write for done that a full disk has refused', async () => {
+    const { save } = RaftStore.prototype;
+    vi.spyOn(RaftStore.prototype, 'save').mockImplementation(async function (this: RaftStore, of) {
+      await save.call(this, of).catch(() => undefined);
+    });
+    const found: string[] = [];
+    for (let seed = 1; seed <= TRIES && found.length === 0; seed += 1)
+      found.push(...(await simulateCluster({ seed, nodes: 3, windows: 2 })).violations);
+    expect(found).not.toEqual([]);
+  });
+
+  it('has frames that come in parts', async () => {
+    const coming = vi.spyOn(Visitor.prototype, 'onProgress');
+    for (let seed = 1; seed <= TRIES && coming.mock.calls.length < 100; seed += 1) {
+      const { violations } = await simulateCluster({
+        seed, nodes: 3, windows: 2, faults: ['heal'], programs: [storeProgram],
+      });
+      expect(violations).toEqual([]);
+    }
+    expect(coming.mock.calls.length).toBeGreaterThanOrEqual(100);
   });
 
   it('has slow disks, late frames and duplicates', async () => {

@@ -26,9 +26,11 @@ export interface SimulatedMember {
   readonly nodes: number;
   readonly parts: HostParts;
   readonly cluster: Cluster;
+  /** True time, which stands still while its machine's process is frozen. */
+  awakeMs(): number;
   /**
    * As the fault `leave`, but by a call of the program's, which settles as the node's own does.
-   * Does nothing while a disk is lost.
+   * Does nothing while a disk is lost, or the process frozen.
    */
   leave(depart: () => Promise<void>): void;
 }

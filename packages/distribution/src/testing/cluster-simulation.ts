@@ -1,26 +1,25 @@
 /**
  * Nodes that join a cluster in virtual time, the code that runs in production on simulated
- * machines: they crash, come back on other addresses, are cut off and leave, for windows of time
- * after which everything heals (CLUSTER-C9). Everything follows from the seed.
+ * machines: they crash, come back on other addresses, freeze, are cut off and leave, for windows of
+ * time after which everything heals (CLUSTER-C9). Everything follows from the seed.
  *
- * Checked all the time: there is one cluster, each number names one start of one node, and nothing
- * happens to a number after its end; Raft is safe (raft-safety.ts). After each window: all nodes
- * are members and see the same. Programs that run in the same processes bring checks of their own.
+ * Checked all the time: roll-checks.ts and raft-safety.ts. After each window: all nodes are members
+ * and see the same. Programs that run in the same processes bring checks of their own.
  */
-import { seededRandom } from '@ganglion/runtime';
+import { RuntimeError, seededRandom } from '@ganglion/runtime';
 import type { Random } from '@ganglion/runtime/contract';
 import { SimulatedHost, SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
 import type { VirtualTime } from '@ganglion/runtime/testing';
 import type { Cluster } from '../cluster/cluster.js';
 import { joinCluster } from '../cluster/cluster.js';
 import { clusterDefaults } from '../cluster/options.js';
-import type { ClusterEvent } from '../cluster/roll.js';
 import { DistributionError } from '../errors.js';
 import { swimPresets } from '../membership/options.js';
 import type { ClusterProgram, ProgramMaker } from './cluster-program.js';
 import { Degradation } from './degradation.js';
 import { disagreementOf } from './disagreement.js';
 import { RaftSafety } from './raft-safety.js';
+import { RollChecks } from './roll-checks.js';
 import { Trace } from './trace.js';
 
 export interface ClusterSimulationOptions {
@@ -74,7 +73,7 @@ interface Span {
 const FAULTY_MS: Span = Object.freeze({ min: 10_000, max: 50_000 });
 /** From one to the next, on average; each window has its own, and its own kinds. */
 const FAULT_EVERY_MS: Span = Object.freeze({ min: 1_000, max: 8_000 });
-const FAULTS = ['heal', 'cut', 'isolate', 'silence', 'leave', 'crash'] as const;
+const FAULTS = ['heal', 'cut', 'isolate', 'silence', 'freeze', 'leave', 'crash'] as const;
 
 /** What happens to a machine, or `heal` to all links. */
 export type Fault = (typeof FAULTS)[number];
@@ -82,6 +81,8 @@ const HEALED_MS_MAX = 90_000;
 const LOOK_MS = 200;
 const DOWN_MS_MAX = 15_000;
 const PAUSE_MS = 500;
+/** A freeze takes up to one of them: about an election's time, a lease's, and a removal's. */
+const FROZEN_MS_MAX = [1_500, 18_000, 45_000] as const;
 
 interface Machine {
   readonly id: string;
@@ -90,12 +91,15 @@ interface Machine {
   starts: number;
   isUp: boolean;
   cluster: Cluster | undefined;
-  /** Numbers whose end this start has seen. */
-  ended: Set<number>;
   /** It has another disk since it became a member. */
   hasLostDisk: boolean;
   /** Calls of `leave` in this start that were not rejected. */
   leaves: number;
+}
+
+function isDiskFull(error: unknown): boolean {
+  if (error instanceof DistributionError) return isDiskFull(error.cause);
+  return error instanceof RuntimeError && error.code === 'RUNTIME_STORAGE_FAILED';
 }
 
 class ClusterSimulation {
@@ -104,14 +108,11 @@ class ClusterSimulation {
   readonly #network: SimulatedNetwork;
   readonly #machines: readonly Machine[];
   readonly #violations = new Set<string>();
-  readonly #clusters = new Set<string>();
-  /** Who has, or had, a number. */
-  readonly #numbers = new Map<number, string>();
-  readonly #removed = new Set<number>();
-  /** Hashes, by index. */
-  readonly #registries = new Map<number, string>();
   readonly #trace = new Trace();
   readonly #safety = new RaftSafety((sentence) => this.#violate(sentence));
+  readonly #rolls = new RollChecks({
+    note: (event) => this.#note(event), violate: (sentence) => this.#violate(sentence),
+  });
   readonly #degradation: Degradation;
   readonly #programs: readonly ClusterProgram[];
   readonly #faults: readonly Fault[];
@@ -135,7 +136,7 @@ class ClusterSimulation {
       const id = `n${n}`;
       return {
         id, host: this.#host(id, id), address: id, starts: 0, isUp: false, cluster: undefined,
-        ended: new Set(), hasLostDisk: false, leaves: 0,
+        hasLostDisk: false, leaves: 0,
       };
     });
   }
@@ -170,8 +171,7 @@ class ClusterSimulation {
     return {
       trace: this.#trace.hash,
       violations: [...this.#violations],
-      starts: this.#numbers.size,
-      removals: this.#removed.size,
+      ...this.#rolls.counts,
       virtualMs: this.#time.clock.monotonicMs(),
       counts: Object.assign({}, ...counts) as ClusterSimulationReport['counts'],
     };
@@ -188,7 +188,10 @@ class ClusterSimulation {
       if (window > 1 && this.#votersMax > 1) await this.#loseDisk(this.#any());
       for (const { host } of this.#machines) this.#degradation.begin(host);
       await this.#trouble();
-      for (const { host } of this.#machines) this.#degradation.end(host);
+      for (const { host } of this.#machines) {
+        this.#degradation.end(host);
+        host.thaw();
+      }
       this.#network.heal();
       this.#isHealed = true;
       await this.#heal(window);
@@ -234,29 +237,25 @@ class ClusterSimulation {
     return undefined;
   }
 
-  /** One registry for each index of the log, whichever node has read it. */
-  #checkRegistries(): void {
-    for (const { id, cluster } of this.#machines) {
-      if (cluster === undefined) continue;
-      const { index, hash } = cluster.registry;
-      const known = this.#registries.get(index) ?? hash;
-      this.#registries.set(index, known);
-      if (known !== hash) this.#violate(`one registry an index: ${id} has another at ${index}`);
-    }
-  }
-
   async #fail(fault: Fault): Promise<void> {
     const machine = this.#any(this.#victims);
     this.#note(`${fault} ${machine.id}`);
     if (fault === 'heal') this.#network.heal();
     else if (fault === 'cut') this.#network.cut(machine.id, this.#any().id);
     else if (fault === 'silence') this.#network.silence(machine.id);
+    else if (fault === 'freeze') this.#freeze(machine);
     else if (fault === 'leave') this.#leave(machine);
     else if (fault === 'crash') await this.#crash(machine);
     else for (const { id } of this.#machines) {
       this.#network.cut(machine.id, id);
       this.#network.cut(id, machine.id);
     }
+  }
+
+  #freeze({ host }: Machine): void {
+    const msMax = FROZEN_MS_MAX[this.#random.below(FROZEN_MS_MAX.length)] as number; // within it
+    host.freeze();
+    this.#time.timers.after(this.#random.below(msMax), () => host.thaw());
   }
 
   /** Ends the process on a machine; another one is started after a while, often elsewhere. */
@@ -278,8 +277,9 @@ class ClusterSimulation {
 
   /** Not while a disk is lost: whoever goes then may be the last to know what was on it. */
   #leave(machine: Machine, depart?: () => Promise<void>): void {
-    const { cluster, starts } = machine;
-    if (cluster === undefined || this.#machines.some(({ hasLostDisk }) => hasLostDisk)) return;
+    const { cluster, starts, host } = machine;
+    if (cluster === undefined || host.isFrozen) return;
+    if (this.#machines.some(({ hasLostDisk }) => hasLostDisk)) return;
     const restart = async (): Promise<void> => {
       if (machine.starts === starts) await this.#crash(machine);
     };
@@ -294,7 +294,6 @@ class ClusterSimulation {
     machine.isUp = true;
     machine.starts += 1;
     machine.leaves = 0;
-    machine.ended = new Set();
     if (this.#random.below(2) === 0) machine.address = `${machine.id} at ${machine.starts}`;
     this.#join(machine).catch(async (error: unknown) => {
       this.#expect(machine, error);
@@ -331,52 +330,32 @@ class ClusterSimulation {
     });
     machine.cluster = cluster;
     machine.hasLostDisk = false;
-    this.#clusters.add(cluster.id);
-    if (this.#clusters.size > 1) this.#violate('one cluster: a second one was founded');
-    this.#assign(cluster.number, `${id} start ${starts}`);
-    cluster.onChange((event) => this.#hear(machine, event));
+    this.#rolls.follow(cluster, starts);
     void cluster.ended.then((reason) => reason && this.#restart(machine, reason));
     const leave = (depart: () => Promise<void>): void => this.#leave(machine, depart);
-    const member = { id, start: starts, nodes: this.#machines.length, parts, cluster, leave };
+    const member = {
+      id, start: starts, nodes: this.#machines.length, parts, cluster, leave,
+      awakeMs: () => host.awakeMs,
+    };
     await Promise.all(this.#programs.map((program) => program.run(member)));
-  }
-
-  #hear(machine: Machine, { kind, id, number }: ClusterEvent): void {
-    this.#checkRegistries();
-    this.#note(`${machine.id} hears ${id} ${number} ${kind}`);
-    if (machine.ended.has(number)) {
-      this.#violate(`final ends: ${machine.id} hears of ${number} after its end: ${kind}`);
-    }
-    const known = this.#numbers.get(number);
-    if (known !== undefined && !known.startsWith(`${id} `)) {
-      this.#violate(`one number a start: ${number} is ${known}, and ${id} for ${machine.id}`);
-    }
-    if (kind === 'alive' || kind === 'suspect') return;
-    machine.ended.add(number);
-    this.#removed.add(number);
   }
 
   /** A node has stopped by itself; whoever watches the process starts another. */
   #restart(machine: Machine, reason: Error): void {
     const { starts } = machine;
-    if (!reason.message.includes('has removed')) this.#violate(`${machine.id} ended: ${reason}`);
+    const isExpected = reason.message.includes('has removed') || isDiskFull(reason);
+    if (!isExpected) this.#violate(`${machine.id} ended: ${reason}`);
     this.#time.timers.after(PAUSE_MS, () => {
       if (machine.starts === starts) void this.#crash(machine);
     });
   }
 
-  #assign(number: number, start: string): void {
-    const known = this.#numbers.get(number) ?? start;
-    this.#numbers.set(number, known);
-    if (known !== start) this.#violate(`one number a start: ${number} is ${known} and ${start}`);
-  }
-
-  /** Only what a cluster without a majority, or a removal, may do to a node. */
+  /** Only what a cluster without a majority, a removal or a full disk may do to a node. */
   #expect({ id, hasLostDisk }: Machine, error: unknown): void {
     const isExpected = error instanceof DistributionError && (
       ['DISTRIBUTION_NO_QUORUM', 'DISTRIBUTION_STOPPED', 'DISTRIBUTION_CLUSTER_UNREACHABLE']
         .includes(error.code) || (hasLostDisk && error.code === 'DISTRIBUTION_JOIN_REFUSED'));
-    if (!isExpected) this.#violate(`${id} ended: ${String(error)}`);
+    if (!isExpected && !isDiskFull(error)) this.#violate(`${id} ended: ${String(error)}`);
   }
 
   #any(count = this.#machines.length): Machine {

@@ -35,6 +35,7 @@ function duplicating(handler: ConnectionHandler, duplication: Duplication): Conn
       }
       handler.onFrame(frame);
     },
+    onProgress: () => handler.onProgress?.(),
     onClose: (cause) => {
       state = 'closed';
       handler.onClose(cause);

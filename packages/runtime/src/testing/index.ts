@@ -2,7 +2,7 @@ export type { ConformanceCase } from './conformance.js';
 export { SimulatedDisk } from './simulated-disk.js';
 export type { SimulatedDiskOptions } from './simulated-disk.js';
 export { SimulatedHost } from './simulated-host.js';
-export type { HostParts, SimulatedHostOptions } from './simulated-host.js';
+export type { HostCondition, HostParts, SimulatedHostOptions } from './simulated-host.js';
 export { SimulatedNetwork } from './simulated-network.js';
 export type { SimulatedNetworkOptions } from './simulated-network.js';
 export { storageConformance } from './storage.js';

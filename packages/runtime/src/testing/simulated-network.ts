@@ -1,7 +1,7 @@
 /**
  * A network in virtual time. Frames take a while, in order; one that meets a cut ends its
  * connection, and both ends learn of it later. Where nothing is sent, nobody notices a cut. Nor
- * does anybody notice that a connection was silenced.
+ * does anybody notice that a connection was silenced. Their size counts only on a narrow line.
  */
 import { bytePool } from '../byte-pool.js';
 import type {
@@ -14,6 +14,8 @@ import {
   connectionClosed, frameArrivedTooLarge, frameRefusedTooLarge, noRefusals, requireRoom,
 } from '../transport/refusals.js';
 import type { RefusalCounts } from '../transport/refusals.js';
+import { SimulatedLine } from './simulated-line.js';
+import type { Unsent } from './simulated-line.js';
 
 export interface SimulatedNetworkOptions {
   readonly timers: Timers;
@@ -48,6 +50,8 @@ class SimulatedEnd implements Connection {
   handler: ConnectionHandler | undefined;
   peer: SimulatedEnd = this;
   bufferedBytes = 0;
+  /** What waits for a narrow line. */
+  readonly unsent: Unsent[] = [];
   /** What it has on its way, which nothing later overtakes. */
   readonly way: (() => void)[] = [];
   /** A frame of it met a cut, or it was silenced: what follows does not arrive, healed or not. */
@@ -75,7 +79,7 @@ class SimulatedEnd implements Connection {
     requireRoom(frame, this.bufferedBytes, this.limits);
     this.bufferedBytes += frame.length;
     const copy = frames.copyOf(frame);
-    this.#network.carry(this, () => {
+    this.#network.send(this, copy.length, () => {
       this.bufferedBytes -= copy.length;
       this.peer.take(copy);
     });
@@ -84,7 +88,7 @@ class SimulatedEnd implements Connection {
   close(): void {
     if (this.#isClosing || this.#isOver) return;
     this.#isClosing = true;
-    this.#network.carry(this, () => {
+    this.#network.send(this, 0, () => {
       this.peer.end(undefined);
       this.end(undefined);
     });
@@ -95,6 +99,10 @@ class SimulatedEnd implements Connection {
   silence(): void {
     this.isLost = true;
     if (this.#isClosing) this.#network.lose(this);
+  }
+
+  takePart(): void {
+    if (!this.#isOver) this.handler?.onProgress?.();
   }
 
   take(frame: Uint8Array): void {
@@ -116,6 +124,7 @@ class SimulatedEnd implements Connection {
   /** Its process is no more: nobody there is told. */
   vanish(): void {
     this.#isOver = true;
+    this.unsent.length = 0;
     this.#onOver();
   }
 }
@@ -131,6 +140,8 @@ export class SimulatedNetwork {
   readonly #cut = new Map<string, Set<string>>();
   readonly #crashes = new Map<string, number>();
   readonly #extraMsMax = new Map<string, number>();
+  /** Of the hosts whose line is narrow. */
+  readonly #lines = new Map<string, SimulatedLine>();
   #ends: SimulatedEnd[] = [];
 
   constructor(options: SimulatedNetworkOptions) {
@@ -157,6 +168,14 @@ export class SimulatedNetwork {
   /** From now on the frames of a host take up to so much longer; 0 ends that. */
   slow(host: string, extraMsMax: number): void {
     this.#extraMsMax.set(host, extraMsMax);
+  }
+
+  /** From now on all that a host sends and receives shares so many bytes; Infinity ends that. */
+  narrow(host: string, bytesPerMs: number): void {
+    const line = this.#lines.get(host) ?? new SimulatedLine(this.#timers);
+    line.bytesPerMs = bytesPerMs;
+    if (bytesPerMs === Infinity) this.#lines.delete(host);
+    else this.#lines.set(host, line);
   }
 
   /** All connections and listeners of a host end; its peers learn of it later. */
@@ -186,8 +205,21 @@ export class SimulatedNetwork {
     };
   }
 
-  /** Lets something of an end's arrive at its peer, after all that it has sent before. */
-  carry(end: SimulatedEnd, arrive: () => void): void {
+  /**
+   * Lets something of an end's arrive at its peer, after all that it has sent before. Between two
+   * narrow lines it takes only its own.
+   */
+  send(end: SimulatedEnd, bytes: number, arrive: () => void): void {
+    const line = this.#lines.get(end.host) ?? this.#lines.get(end.peer.host);
+    if (line === undefined && end.unsent.length === 0) return this.#carry(end, arrive);
+    const frame: Unsent = {
+      leftBytes: bytes,
+      onPacket: () => this.#carry(end, frame.leftBytes === 0 ? arrive : () => end.peer.takePart()),
+    };
+    if (end.unsent.push(frame) === 1) line?.begin(end.unsent);
+  }
+
+  #carry(end: SimulatedEnd, arrive: () => void): void {
     end.way.push(arrive);
     const delayMsMax = this.#delayMsMax + (this.#extraMsMax.get(end.host) ?? 0);
     this.#timers.after(this.#random.below(delayMsMax + 1), () => {

@@ -4,6 +4,7 @@ import type { Storage } from '../contract.js';
 import { seededRandom } from '../random.js';
 import { SimulatedDisk } from './simulated-disk.js';
 import { SimulatedNetwork } from './simulated-network.js';
+import { SimulatedProcess } from './simulated-process.js';
 import { storageConformance } from './storage.js';
 import type { StorageSubject } from './storage-scene.js';
 import { transportConformance } from './transport.js';
@@ -75,6 +76,26 @@ describe('SimulatedNetwork', () => {
     (await connect()).send(Uint8Array.of(1));
     await time.timers.sleep(20);
     expect(heard).toEqual(['close at client', 'frame at server']);
+  });
+});
+
+describe('the transport of a SimulatedProcess on a narrow line', () => {
+  const network = new SimulatedNetwork(parts);
+  let made = 0;
+  const subject = {
+    create: (limits = {}) => {
+      const host = `host ${made += 1}`;
+      network.narrow(host, 10_000);
+      const process = new SimulatedProcess(parts.timers, parts.random);
+      return process.transport(network.transport(host, limits));
+    },
+    freeAddress: () => `address ${made += 1}`,
+    deadAddress: async () => 'nobody',
+    malformedAddress: '',
+  };
+  it.for(transportConformance)('$name', async ({ requires, run }, { skip }) => {
+    skip(requires?.(subject) === false, 'capability not declared');
+    await expect((async () => run(subject))()).resolves.toBeUndefined();
   });
 });
 

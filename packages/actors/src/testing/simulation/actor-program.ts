@@ -104,6 +104,7 @@ export class ActorProgram implements ClusterProgram {
     const { id, start } = member;
     const { woken, random } = await memberSystem(member, [Talker, Holder], this.#breakage);
     const name = `${id}.${start}`;
+    this.#asks.begin(name, member.awakeMs);
     const { singleton } = woken.system;
     const process: Process = {
       id, name, random, woken, talkers: new Map(), found: new Map(), provenMs: 0,

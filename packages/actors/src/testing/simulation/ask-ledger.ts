@@ -2,8 +2,9 @@
  * Asks of the programs on simulated machines.
  *
  * ASKS-1: each ends within its time-out, by its answer or an error with a code, unless its process
- *   ends before.
+ *   ends before. The time in which that is frozen does not count.
  */
+import assert from 'node:assert/strict';
 import type { Clock } from '@ganglion/runtime/contract';
 import { ActorsError } from '../../errors.js';
 
@@ -17,6 +18,7 @@ interface Asked {
   readonly process: string;
   readonly text: string;
   readonly sinceMs: number;
+  readonly waitedMs: () => number;
 }
 
 /** See the file's header. */
@@ -24,6 +26,7 @@ export class AskLedger {
   readonly #parts: AskLedgerParts;
   readonly #boundMs: number;
   readonly #pending = new Set<Asked>();
+  readonly #awakeMs = new Map<string, () => number>();
   #count = 0;
 
   /** @param boundMs in true time */
@@ -36,10 +39,19 @@ export class AskLedger {
     return this.#count;
   }
 
+  /** @param awakeMs as `SimulatedMember` has it */
+  begin(process: string, awakeMs: () => number): void {
+    this.#awakeMs.set(process, awakeMs);
+  }
+
   /** Follows an ask to its end. @returns its answer, or undefined if it failed as it may */
   async follow<T>(process: string, text: string, ask: () => Promise<T>): Promise<T | undefined> {
     const { clock, note, violate } = this.#parts;
-    const asked: Asked = { process, text, sinceMs: clock.monotonicMs() };
+    const awakeMs = this.#awakeMs.get(process);
+    assert(awakeMs !== undefined, 'who asks has begun');
+    const askedMs = awakeMs();
+    const asked: Asked =
+      { process, text, sinceMs: clock.monotonicMs(), waitedMs: () => awakeMs() - askedMs };
     this.#pending.add(asked);
     this.#count += 1;
     try {
@@ -57,6 +69,7 @@ export class AskLedger {
 
   /** A process is no more, and with it who waited. */
   ended(process: string): void {
+    this.#awakeMs.delete(process);
     for (const asked of this.#pending) if (asked.process === process) this.#pending.delete(asked);
   }
 
@@ -68,9 +81,8 @@ export class AskLedger {
     return undefined;
   }
 
-  #check({ process, text, sinceMs }: Asked): void {
-    const ms = this.#parts.clock.monotonicMs() - sinceMs;
-    if (ms <= this.#boundMs) return;
+  #check({ process, text, sinceMs, waitedMs }: Asked): void {
+    if (waitedMs() <= this.#boundMs) return;
     const asked = `${text}, asked by ${process} at ${sinceMs} ms`;
     this.#parts.violate(`every ask ends: ${asked}, took over ${this.#boundMs} ms`);
   }

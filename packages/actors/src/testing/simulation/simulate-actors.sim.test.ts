@@ -54,6 +54,7 @@ const FAULTS: readonly Fault[] = [
         });
       },
     },
+    faults: ['heal'], // the loss of a node excuses that of its mail
     sentence: /\d+ of \d+ messages are accounted for after/,
   },
   {

@@ -15,6 +15,9 @@ export interface TalkerArguments {
 /** One message of so many is a text; half of those do not fit into a slot. */
 const TEXT_SHARE = 8;
 const TEXT_LENGTH = 500;
+/** One of so many is long: on a narrow line it takes seconds. */
+const LONG_SHARE = 16 * TEXT_SHARE;
+const LONG_LENGTH = 40_000;
 
 interface Numbered {
   readonly pair: number;
@@ -43,6 +46,10 @@ interface TalkerState extends TalkerArguments {
   readonly lines: Map<string, Line>;
 }
 
+function textOf(number: number): string {
+  return 'x'.repeat((number + TEXT_SHARE) % LONG_SHARE === 0 ? LONG_LENGTH : number % TEXT_LENGTH);
+}
+
 /** Sends numbered messages to another actor, found anew if the one before has ended. */
 function send(
   own: ActorRef, state: TalkerState, to: string, times: number, find: () => Other,
@@ -61,7 +68,7 @@ function send(
     for (let n = 0; n < times; n += 1) {
       const number = pairs.next(pair);
       if (number % TEXT_SHARE !== 0) other.tell.take({ pair, number });
-      else other.tell.read({ pair, number, text: 'x'.repeat(number % TEXT_LENGTH) });
+      else other.tell.read({ pair, number, text: textOf(number) });
       pairs.sent(pair);
     }
   } catch (error) {

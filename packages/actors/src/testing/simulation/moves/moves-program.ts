@@ -81,6 +81,7 @@ export class MovesProgram implements ClusterProgram {
     const leave = (): void => member.leave(() => this.#leave(process, woken.system.leave));
     const process: Process = { name, mover, leave, hasLeft: false, surveyMs: 0, lives: [] };
     this.#nodes = member.nodes;
+    this.#asks.begin(name, member.awakeMs);
     this.#processes.set(id, process);
     const isBusy = (): boolean => clock.monotonicMs() < (this.#soundUntilMs ?? 0);
     for (;;) {

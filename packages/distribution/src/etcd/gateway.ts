@@ -4,6 +4,8 @@
  * All calls go to one endpoint. When one is lost there, the next endpoint takes its place; nothing
  * is repeated here but what etcd refused for an outdated login, so whoever calls knows what may
  * have been done.
+ *
+ * GATEWAY-1: slow is not silent. An answer is late `requestMs` after the last part that has come.
  */
 import { once } from 'node:events';
 import { Agent as HttpAgent, request as requestHttp } from 'node:http';
@@ -164,15 +166,21 @@ export class Gateway {
     const { endpoint } = this;
     const request = this.#request(method, path, body, token);
     let isLate = false;
-    const timer = timers.after(requestMs, () => {
+    const giveUp = (): void => {
       isLate = true;
       request.destroy();
-    });
+    };
+    let timer = timers.after(requestMs, giveUp);
+    let isFirst = true;
+    const heard = (): void => {
+      if (!isFirst) return; // what is no etcd may go on for ever
+      timer.cancel();
+      timer = timers.after(requestMs, giveUp);
+    };
     let answer: Answer<Body> = { kind: 'lost', reason: 'it answers nothing' };
     try {
       const response = await responseOf(request);
-      let isFirst = true;
-      for await (const line of linesOf(response)) {
+      for await (const line of linesOf(response, heard)) {
         if (isFirst) answer = answerOf(line, response.statusCode);
         isFirst = false;
       }

@@ -49,7 +49,7 @@ export interface EtcdOptions {
    */
   readonly leaseMs?: number;
   /**
-   * After this a request that has no answer is lost.
+   * After this a request is lost that has no answer, or no further part of one.
    * @default 5000
    */
   readonly requestMs?: number;

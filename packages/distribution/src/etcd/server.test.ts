@@ -1,9 +1,9 @@
 import { createServer } from 'node:http';
-import type { RequestListener } from 'node:http';
+import type { RequestListener, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Timers } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { etcd as start } from './etcd-consensus.js';
 import { Gateway } from './gateway.js';
 import type { GatewayOptions } from './gateway.js';
@@ -184,4 +184,65 @@ it('FEED-1: a part of a message is heard before the rest has come', async () => 
   });
   const stream = await gatewayTo([endpoint]).stream('/v3/watch', {}, () => rests.pop()?.());
   expect((await stream?.messages[Symbol.asyncIterator]().next())?.value).toEqual({ result: 1 });
+});
+
+/** Two endpoints whose answers the test writes, in virtual time. */
+async function byHand() {
+  const time = virtualTime();
+  const responses = new Map<string, ServerResponse>();
+  const listener: RequestListener = ({ url = '' }, response) => {
+    if (url === login) response.writeHead(isOpen[0]).end(isOpen[1]);
+    else responses.set(url, response);
+  };
+  const endpoints = [await serve(listener), await serve(listener)] as const;
+  const gateway = gatewayTo(endpoints, { clock: time.clock, timers: time.timers });
+  const responseTo = async (path: string): Promise<ServerResponse> => {
+    await expect.poll(() => responses.has(path), { interval: 1 }).toBe(true);
+    return responses.get(path) as ServerResponse; // it has just been there
+  };
+  /** Resolves when the next call to be lost has so long. */
+  const hasLeft = async (ms: number): Promise<void> => (
+    expect.poll(() => time.nextDueMs, { interval: 1 }).toBe(time.clock.monotonicMs() + ms)
+  );
+  return { time, endpoints, gateway, responseTo, hasLeft };
+}
+
+it('GATEWAY-1: an answer may take longer than requestMs while its parts come', async () => {
+  const { time, endpoints, gateway, responseTo, hasLeft } = await byHand();
+  const answer = gateway.call('/a', {});
+  const response = await responseTo('/a');
+  for (const part of ['{"a"', ':', '1']) {
+    time.advance(4_999);
+    response.write(part);
+    await hasLeft(5_000);
+  }
+  response.end('}');
+  expect(await answer).toEqual({ kind: 'done', body: { a: 1 } });
+  expect([gateway.endpoint, time.pending]).toEqual([endpoints[0], 0]);
+});
+
+it('GATEWAY-1: an answer that breaks off is lost requestMs after its last part', async () => {
+  const { time, endpoints, gateway, responseTo, hasLeft } = await byHand();
+  const answer = gateway.call('/a', {});
+  const response = await responseTo('/a');
+  time.advance(1_000);
+  response.write('{');
+  await hasLeft(5_000);
+  time.advance(5_000);
+  expect(await answer).toEqual({ kind: 'lost', reason: 'no answer within 5000 ms' });
+  expect(gateway.endpoint).toBe(endpoints[1]);
+});
+
+it('GATEWAY-1: what follows the first message gains no time', async () => {
+  const { time, gateway, responseTo, hasLeft } = await byHand();
+  const answer = gateway.call('/a', {});
+  const response = await responseTo('/a');
+  time.advance(1_000);
+  response.write('{}\n');
+  await hasLeft(5_000);
+  time.advance(1_000);
+  response.end('{}\n');
+  const after = vi.spyOn(time.timers, 'after');
+  await answer;
+  expect(after).not.toHaveBeenCalled();
 });

@@ -264,3 +264,62 @@ it('a connection that replaces a silent one has its own time', async () => {
   await time.run(SILENCE_MS);
   expect(await tick()).toBe(await tick());
 });
+
+const at = (revision: number): object => ({ header: { revision: String(revision) } });
+
+/** A feed that has seen revision 8, the last of etcd, and nothing for a silence since. */
+async function idle() {
+  let keys = [group(0, 5)];
+  const followed = await following(() => keys);
+  const last = { events: [{ kv: command(1, 8) }, { kv: group(1, 8) }] };
+  keys = [command(1, 8), group(1, 8)];
+  await (await followed.tick()).write({ ...at(8), ...last });
+  const afterSilence = async (): Promise<Wire> => {
+    await followed.time.run(SILENCE_MS);
+    return followed.tick();
+  };
+  const starts = (): string => followed.wires.map(({ from }) => from).join(' ');
+  return { ...followed, last, afterSilence, starts, wire: await afterSilence() };
+}
+
+it('FEED-2: an etcd that is idle does not send its last revision again', async () => {
+  const { wire, afterSilence, starts, view } = await idle();
+  await wire.write({ ...at(8), created: true });
+  const next = await afterSilence();
+  await next.write({ ...at(8), created: true });
+  await next.write({ ...at(9), events: [{ kv: command(2, 9) }, { kv: group(2, 9) }] });
+  expect([starts(), view.history.length]).toEqual(['5 9 9', 2]);
+});
+
+it('FEED-2: where etcd has gone on, the watch begins at what was seen, at once', async () => {
+  const { wire, starts } = await idle();
+  await wire.write({ ...at(9), created: true });
+  expect([wire.isClosed, starts()]).toEqual([true, '5 9 8']);
+});
+
+it('FEED-2: so does one that follows a broken connection', async () => {
+  const { wire, tick, starts } = await idle();
+  wire.close();
+  await eventLoopTurn();
+  await tick();
+  expect(starts()).toBe('5 9 8');
+});
+
+it('FEED-2: an etcd that others write to sends the last revision again only once', async () => {
+  const { wire, wires, last, afterSilence, starts } = await idle();
+  await wire.write({ ...at(20), created: true });
+  await wires.at(-1)?.write({ ...at(20), created: true });
+  await wires.at(-1)?.write({ ...at(21), ...last });
+  await (await afterSilence()).write({ ...at(30), created: true });
+  await wires.at(-1)?.write({ ...at(30), created: true });
+  await afterSilence();
+  expect(starts()).toBe('5 9 8 22 21 21');
+});
+
+it('FEED-2: a message with news may be one of several, and vouches for no more', async () => {
+  const { wire, wires, last, afterSilence, starts } = await idle();
+  await wire.write({ ...at(20), created: true });
+  await wires.at(-1)?.write({ ...at(20), events: [...last.events, { kv: group(1, 9) }] });
+  await afterSilence();
+  expect(starts()).toBe('5 9 8 9');
+});

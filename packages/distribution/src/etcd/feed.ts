@@ -7,6 +7,10 @@
  *   minutes for the end of a session with 60,000 claims. Where they are too large for a message, or
  *   a new connection has not brought a command either, all keys are read again. A connection on
  *   which a message is coming is not silent.
+ * FEED-2: a watch begins at a revision that is known, not at the next: were that the revision of a
+ *   compaction, etcd 3.4.23 would leave out its deletions and not say so. Lest an idle node fetch
+ *   the last transaction at each silence, it then asks for the next, and keeps that watch only if
+ *   etcd has no such revision yet.
  */
 import type { Clock } from '@ganglion/runtime/contract';
 import { OUT_OF_RANGE, RESOURCE_EXHAUSTED } from './gateway.js';
@@ -30,6 +34,7 @@ interface Watched {
   /** Its code has either name, by the version of etcd. */
   readonly error?: { readonly code?: number; readonly grpc_code?: number };
   readonly result?: {
+    readonly header?: { readonly revision: string };
     readonly canceled?: boolean;
     readonly compact_revision?: string;
     readonly events?: readonly { readonly type?: string; readonly kv: KeyValue }[];
@@ -64,6 +69,12 @@ export class Feed {
   #dueRevision = 0;
   /** A watch from it was too large. If it is still the last one, it is so itself. */
   #largeRevision = -1;
+  /** Of etcd, which has other keys too, at the last message. */
+  #etcdRevision = Infinity;
+  /** Of etcd, up to which it has shown that nothing follows the view's. */
+  #quietRevision = 0;
+  /** Whether the next watch follows a silence in which etcd may have done nothing at all. */
+  #isIdle = false;
   #isClosed = false;
 
   constructor(options: FeedOptions) {
@@ -102,6 +113,7 @@ export class Feed {
     const isSilent = clock.monotonicMs() >= this.#lastMs + silenceMs;
     if (this.#stream !== undefined && (isSilent || this.#stream.endpoint !== gateway.endpoint)) {
       if (isSilent) this.#doubt().catch(failed);
+      this.#isIdle = isSilent && this.#etcdRevision <= this.#knownRevision;
       this.#isReplaced = true;
       this.#stream.close();
     }
@@ -111,6 +123,10 @@ export class Feed {
   close(): void {
     this.#isClosed = true;
     this.#stream?.close();
+  }
+
+  get #knownRevision(): number {
+    return Math.max(this.#options.view.revision, this.#quietRevision);
   }
 
   /** A member of etcd that is frozen or cut off is left only when a call is lost there. */
@@ -139,9 +155,11 @@ export class Feed {
   /** Resolves when the connection has ended. */
   async #watch(): Promise<void> {
     const { prefix, gateway, view, clock } = this.#options;
-    // Not from the next: were that the revision of a compaction, etcd 3.4.23 would leave out its
-    // deletions and not say so. That is risked only where this one cannot be had.
-    const from = view.revision + (view.revision === this.#largeRevision ? 1 : 0);
+    const known = this.#knownRevision;
+    let isOnTrial = this.#isIdle;
+    this.#isIdle = false;
+    // The loss of deletions is risked only where the known revision cannot be had.
+    const from = known + (isOnTrial || known === this.#largeRevision ? 1 : 0);
     const range = { ...allBelow(prefix), start_revision: String(from) };
     const heard = (): void => void (this.#lastMs = clock.monotonicMs());
     heard();
@@ -153,7 +171,10 @@ export class Feed {
       const wasRefused = this.#isRefused;
       const hasMore = this.#take(message as Watched);
       this.#isRefused = !hasMore && !this.#isBehind;
-      if (hasMore) continue;
+      const isOvertaken = hasMore && isOnTrial && this.#etcdRevision > known;
+      isOnTrial = false;
+      if (isOvertaken) this.#isReplaced = true;
+      else if (hasMore) continue;
       if (this.#isRefused && wasRefused) gateway.leave(gateway.endpoint);
       // The token may have expired, which is no fault of this endpoint: a call gets another.
       else if (this.#isRefused) await groupRevisionSince(gateway, prefix, view);
@@ -173,9 +194,13 @@ export class Feed {
       this.#isBehind = isTooLarge || result?.compact_revision !== undefined;
       return false;
     }
-    const { events = [] } = result;
+    const { header, events = [] } = result;
+    this.#etcdRevision = Number(header?.revision ?? Infinity);
     const changes = events.map(({ type, kv }) => changeOf(prefix, kv, type === 'DELETE'))
       .filter(({ revision }) => revision > view.revision);
+    // With the known revision etcd sends those that follow, up to 1,000: so there are none.
+    const isRepetition = events.length > 0 && changes.length === 0;
+    if (isRepetition && header !== undefined) this.#quietRevision = this.#etcdRevision;
     view.apply(changes);
     if (changes.length > 0) changed();
     this.#isBehind = view.hasGap;

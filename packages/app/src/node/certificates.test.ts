@@ -104,3 +104,35 @@ it('the first end in a chain is told once before, and once when it has come', ()
   expect(warnings[0]).toMatch(/^the certificate of CN=server ends on Jan {2}1 00:00:00 2110 GMT/);
   expect(warnings[1]).toMatch(/has ended on .*, and every new connection fails/);
 });
+
+/** What a node is told that has these certificates while its clock shows one date after another. */
+function toldAt(pems: readonly string[], dates: readonly string[]): readonly string[] {
+  const { context, advance, warnings } = nodeAt('2030');
+  let wallMs = Date.parse('2030');
+  const chain = pems.map((pem) => new X509Certificate(pem));
+  warnOfExpiry(chain, { ...context, clock: { ...context.clock, wallMs: () => wallMs } });
+  return dates.map((date) => {
+    wallMs = Date.parse(date);
+    advance(60_000);
+    return warnings.splice(0).join('\n');
+  });
+}
+
+it('a clock that was beyond the end and is corrected silences no later warning', () => {
+  expect(toldAt([member], ['2121', '2030', '2031', '2119', '2121', '2119'])).toEqual([
+    expect.stringContaining('has ended on'),
+    'the certificates of this node are in date after all: ' +
+      'this machine\'s time is 2030-01-01T00:00:00.000Z',
+    '',
+    expect.stringContaining('ends on'),
+    expect.stringContaining('has ended on'),
+    expect.stringContaining('ends on'),
+  ]);
+});
+
+it('a clock that is set back before the start is named, once each time', () => {
+  const early = 'the certificate of CN=member is not valid yet, and new connections fail: ' +
+    'it begins on Jan  1 00:00:00 2020 GMT, and this machine\'s time is 2019-01-01T00:00:00.000Z';
+  expect(toldAt([member], ['2019', '2018', '2030', '2019']))
+    .toEqual([early, '', expect.stringContaining('in date after all'), early]);
+});

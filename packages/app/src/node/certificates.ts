@@ -113,24 +113,41 @@ export async function requireAccepted(
   throw invalid(fault === 'INVALID_PURPOSE' ? `${text}; ${USAGES}` : text);
 }
 
-/** Warns once before the first of a chain ends, and once when it has. */
+type Standing = 'early' | 'valid' | 'ending' | 'ended';
+
+/** Warns whenever a chain's standing changes, which a clock that is set can do in any order. */
 export function warnOfExpiry(
   chain: readonly X509Certificate[],
   { clock, timers, warn }: Pick<PartContext, 'clock' | 'timers' | 'warn'>,
 ): void {
   const { subject, validFrom, validTo } = chain.reduce((first, next) =>
     (Date.parse(next.validTo) < Date.parse(first.validTo) ? next : first));
+  // Only its start: of a signer, the chain may have an issue that TLS does not use yet.
+  const [own] = chain;
   const endMs = Date.parse(validTo);
   const soonMs = endMs - WARNED_PART * (endMs - Date.parse(validFrom));
+  const standingAt = (nowMs: number): Standing => {
+    if (nowMs > endMs) return 'ended';
+    if (nowMs < Date.parse(own.validFrom)) return 'early';
+    return nowMs >= soonMs ? 'ending' : 'valid';
+  };
   const whose = `the certificate of ${inOneLine(subject)}`;
   const remedy = 'start this node again with a new one';
-  const look = (isWarned: boolean): void => {
-    const nowMs = clock.wallMs();
-    if (nowMs > endMs)
-      return warn(`${whose} has ended on ${validTo}, and every new connection fails: ${remedy}`);
-    const isSoon = nowMs >= soonMs;
-    if (isSoon && !isWarned) warn(`${whose} ends on ${validTo}: ${remedy} before`);
-    timers.after(LOOK_MS, () => look(isWarned || isSoon));
+  const textsAt = (nowMs: number): Record<Standing, string> => {
+    const time = `this machine's time is ${new Date(nowMs).toISOString()}`;
+    return {
+      early: `the certificate of ${inOneLine(own.subject)} is not valid yet, ` +
+        `and new connections fail: it begins on ${own.validFrom}, and ${time}`,
+      valid: `the certificates of this node are in date after all: ${time}`,
+      ending: `${whose} ends on ${validTo}: ${remedy} before`,
+      ended: `${whose} has ended on ${validTo}, and every new connection fails: ${remedy}; ${time}`,
+    };
   };
-  look(false);
+  const look = (told: Standing): void => {
+    const nowMs = clock.wallMs();
+    const standing = standingAt(nowMs);
+    if (standing !== told) warn(textsAt(nowMs)[standing]);
+    timers.after(LOOK_MS, () => look(standing));
+  };
+  look('valid');
 }

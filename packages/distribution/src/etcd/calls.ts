@@ -29,6 +29,10 @@ const sizeOf = ({ request }: Call): number => (
   request.kind === 'command' ? request.data.length : 0
 );
 
+export const bytesOf = (batch: readonly Call[]): number => (
+  batch.reduce((bytes, call) => bytes + sizeOf(call), 0)
+);
+
 /** See the file's header. */
 export class Calls {
   readonly #calls = new Map<number, Call>();

@@ -52,7 +52,7 @@ class EtcdConsensus implements Consensus {
   #ending: Promise<void> = Promise.resolve();
 
   constructor(options: ResolvedEtcdOptions) {
-    const { id, prefix, clock, leaseMs, pendingMax } = options;
+    const { id, prefix, clock, leaseMs, requestMs, pendingMax } = options;
     this.#options = options;
     const gateway = this.#gateway = new Gateway(options);
     const view = this.#view = new GroupView(prefix, options);
@@ -63,7 +63,9 @@ class EtcdConsensus implements Consensus {
       granted: () => this.#changed(),
       refused: (reason) => this.#writer.refuse(reason),
     });
-    this.#writer = new GroupWriter({ id, prefix, bytesMax, gateway, view, session, calls, clock });
+    this.#writer = new GroupWriter({
+      id, prefix, bytesMax, requestMs, gateway, view, session, calls, clock,
+    });
     this.#leases = new Leases({
       waitersMax: options.leaseWaitersMax,
       view,

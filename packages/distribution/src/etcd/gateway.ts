@@ -6,12 +6,14 @@
  * have been done.
  *
  * GATEWAY-1: slow is not silent. An answer is late `requestMs` after the last part that has come.
+ * GATEWAY-2: a call that was given more time than `requestMs` is lost as soon as its endpoint is
+ *   left, as for the loss of another call.
  */
 import { once } from 'node:events';
 import { Agent as HttpAgent, request as requestHttp } from 'node:http';
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
-import type { Clock, Timers } from '@ganglion/runtime/contract';
+import type { Clock, Timer, Timers } from '@ganglion/runtime/contract';
 import type { EtcdTls } from './options.js';
 
 /** How a call ended. */
@@ -139,6 +141,8 @@ export class Gateway {
   readonly #http: HttpAgent;
   readonly #https: HttpsAgent;
   readonly #open = new Set<ClientRequest>();
+  /** Those that have more time than `requestMs`, and their endpoints. */
+  readonly #patient = new Map<ClientRequest, string>();
   #at = 0;
   /** Shared by all calls, and kept a while if refused: each costs etcd the hash of a password. */
   #login: Promise<Answer<string>> | undefined;
@@ -161,21 +165,23 @@ export class Gateway {
     path: string,
     body?: object,
     token = '',
+    limitMs: number = this.#options.requestMs,
   ): Promise<Answer<Body>> {
     const { requestMs, timers } = this.#options;
     const { endpoint } = this;
     const request = this.#request(method, path, body, token);
-    let isLate = false;
-    const giveUp = (): void => {
-      isLate = true;
+    if (limitMs > requestMs) this.#patient.set(request, endpoint);
+    let lateness: string | undefined;
+    const giveUpAfter = (ms: number): Timer => timers.after(ms, () => {
+      lateness = `no answer within ${ms} ms`;
       request.destroy();
-    };
-    let timer = timers.after(requestMs, giveUp);
+    });
+    let timer = giveUpAfter(limitMs);
     let isFirst = true;
     const heard = (): void => {
       if (!isFirst) return; // what is no etcd may go on for ever
       timer.cancel();
-      timer = timers.after(requestMs, giveUp);
+      timer = giveUpAfter(requestMs);
     };
     let answer: Answer<Body> = { kind: 'lost', reason: 'it answers nothing' };
     try {
@@ -185,22 +191,25 @@ export class Gateway {
         isFirst = false;
       }
     } catch (error) {
-      const reason = isLate ? `no answer within ${requestMs} ms` : reasonOf(error);
-      answer = { kind: 'lost', reason };
+      answer = { kind: 'lost', reason: lateness ?? reasonOf(error) };
     } finally {
       timer.cancel();
+      this.#patient.delete(request);
     }
     if (answer.kind === 'lost') this.leave(endpoint);
     return answer;
   }
 
-  /** Calls a method of etcd, which takes effect once at most. */
-  async call<Body>(path: string, body: object): Promise<Answer<Body>> {
+  /**
+   * Calls a method of etcd, which takes effect once at most.
+   * @param limitMs for the answer to begin, if not `requestMs`
+   */
+  async call<Body>(path: string, body: object, limitMs?: number): Promise<Answer<Body>> {
     for (let isLast = false; ; isLast = true) {
       const login = this.login();
       const token = await login;
       if (token.kind !== 'done') return token;
-      const answer = await this.ask<Body>('POST', path, body, token.body);
+      const answer = await this.ask<Body>('POST', path, body, token.body, limitMs);
       if (this.#options.user === undefined || !isOutdated(answer)) return answer;
       if (this.#login === login) this.#login = undefined;
       if (isLast) return { kind: 'lost', reason: answer.reason };
@@ -258,6 +267,7 @@ export class Gateway {
   /** Goes on to the next endpoint, and logs in anew: a login may be what was wrong. */
   leave(endpoint: string): void {
     if (endpoint === this.endpoint && this.#options.user !== undefined) this.#login = undefined;
+    for (const [request, at] of this.#patient) if (at === endpoint) request.destroy();
     this.pass(endpoint);
   }
 

@@ -246,3 +246,25 @@ it('GATEWAY-1: what follows the first message gains no time', async () => {
   await answer;
   expect(after).not.toHaveBeenCalled();
 });
+
+it('GATEWAY-2: a call may be given more time, and is lost after that', async () => {
+  const { time, gateway, responseTo, hasLeft } = await byHand();
+  const answer = gateway.call('/a', {}, 20_000);
+  await responseTo('/a');
+  await hasLeft(20_000);
+  time.advance(20_000);
+  expect(await answer).toEqual({ kind: 'lost', reason: 'no answer within 20000 ms' });
+});
+
+it('GATEWAY-2: it is lost with any other at its endpoint, and not for a late one', async () => {
+  const { time, endpoints, gateway, responseTo } = await byHand();
+  const kept = gateway.call('/kept', {}, 20_000);
+  const response = await responseTo('/kept');
+  gateway.pass(endpoints[0]);
+  const answers = [gateway.call('/long', {}, 20_000), gateway.call('/short', {})];
+  await Promise.all([responseTo('/long'), responseTo('/short')]);
+  time.advance(5_000);
+  expect(await Promise.all(answers)).toMatchObject([{ kind: 'lost' }, { kind: 'lost' }]);
+  response.end('{}');
+  expect([(await kept).kind, gateway.endpoint]).toEqual(['done', endpoints[0]]);
+});

@@ -1,23 +1,27 @@
 /**
  * Sends a node's calls to etcd, one transaction at a time. A transaction is decided when the
- * group's key has another revision than the one that it was made for; until then nothing but the
- * same can follow.
+ * group's key has another revision than the one that it was made for; until then nothing can follow
+ * but the same calls from the first on, more or fewer of them, with the same results.
  */
 import type { Clock } from '@ganglion/runtime/contract';
+import { bytesOf } from './calls.js';
 import type { Call, Calls } from './calls.js';
 import { NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
-import type { Caller } from './gateway.js';
+import type { Answer, Caller } from './gateway.js';
 import { keyOf, turnKey } from './group-keys.js';
 import { groupRevision, refusal } from './group-revision.js';
 import type { GroupView } from './group-view.js';
 import type { Grant, Session } from './session.js';
 import { transactionOf } from './transaction.js';
+import type { Transaction } from './transaction.js';
 import { Turns } from './turns.js';
+import { Uploads } from './uploads.js';
 
 export interface GroupWriterOptions {
   readonly id: string;
   readonly prefix: string;
   readonly bytesMax: number;
+  readonly requestMs: number;
   readonly gateway: Caller;
   readonly view: GroupView;
   readonly session: Pick<Session, 'boot' | 'grant' | 'lose'>;
@@ -29,7 +33,11 @@ export interface GroupWriterOptions {
 export class GroupWriter {
   readonly #options: GroupWriterOptions;
   readonly #turns: Turns;
+  readonly #uploads: Uploads;
   #isBusy = false;
+  /** Whether the transaction under way has more time than `requestMs`. */
+  #isPatient = false;
+  #isProbing = false;
   #request: Promise<void> = Promise.resolve();
   /** Nothing is sent before the next tick. */
   #isResting = false;
@@ -42,26 +50,28 @@ export class GroupWriter {
   constructor(options: GroupWriterOptions) {
     this.#options = options;
     this.#turns = new Turns(options.id, options.view, options.clock);
+    this.#uploads = new Uploads(options);
   }
 
-  /** Resolves when the last request is answered or lost. */
+  /** Resolves when no request with claims is under way; a patient one is a single command. */
   get over(): Promise<void> {
-    return this.#request;
+    return this.#isPatient ? Promise.resolve() : this.#request;
   }
 
   tick(): void {
     this.#isResting = false;
     this.write();
+    if (this.#isPatient && !this.#isProbing) void this.#probe();
   }
 
   /** Sends what there is to send. To be called whenever that may have changed. */
   write(): void {
-    const { id, view, session, calls, bytesMax } = this.#options;
+    const { id, view, session, calls } = this.#options;
     const { revision } = view.group;
     const { grant, boot } = session;
     if (this.#isBusy || this.#isResting || revision === this.#answered) return;
     if (grant === undefined || boot === undefined || !view.member(id).isMember) return;
-    const batch = calls.next(bytesMax);
+    const batch = calls.next(this.#uploads.bytesMax);
     if (batch.length === 0) return;
     const step = this.#turns.next();
     if (step === 'queue') this.#request = this.#queue(grant);
@@ -94,17 +104,16 @@ export class GroupWriter {
   }
 
   async #send(batch: readonly Call[], grant: Grant, boot: string): Promise<void> {
-    const { id, prefix, gateway, view, session } = this.#options;
+    const { id, prefix, view, session } = this.#options;
     const { revision } = view.group;
     const transaction = transactionOf(prefix, view, { id, boot, session: grant.id }, batch);
     const sentBefore = this.#sent;
     this.#sent = Math.max(sentBefore, batch.at(-1)?.ticket ?? 0);
     this.#isBusy = true;
-    const answer = await gateway.call<{ readonly succeeded?: true }>('/v3/kv/txn', transaction);
+    const answer = await this.#attempt(transaction, bytesOf(batch));
     const isRefused = answer.kind === 'refused'
       && (answer.code !== RESOURCE_EXHAUSTED || await this.#isAt(revision));
     this.#isBusy = false;
-    this.#turns.written(answer.kind === 'done' && answer.body.succeeded !== true);
     if (isRefused) this.#sent = sentBefore;
     if (answer.kind === 'done') {
       this.#answered = revision;
@@ -119,6 +128,30 @@ export class GroupWriter {
       if (isRefused) this.#refuse(batch, doubted, answer.reason);
     }
     this.write();
+  }
+
+  async #attempt(transaction: Transaction, bytes: number): Promise<Answer<unknown>> {
+    type Outcome = { readonly succeeded?: true };
+    const { gateway, clock, requestMs } = this.#options;
+    const limitMs = this.#uploads.limitMs(bytes);
+    const sinceMs = clock.monotonicMs();
+    this.#isPatient = limitMs > requestMs;
+    const answer = await gateway.call<Outcome>('/v3/kv/txn', transaction, limitMs);
+    this.#isPatient = false;
+    const tookMs = clock.monotonicMs() - sinceMs;
+    const isBeaten = answer.kind === 'done' && answer.body.succeeded !== true;
+    const answered = isBeaten ? 'beaten' : 'answered';
+    this.#uploads.attempted({ bytes, tookMs, end: answer.kind === 'lost' ? 'lost' : answered });
+    this.#turns.written(isBeaten);
+    return answer;
+  }
+
+  /** If this is lost, so is the transaction (GATEWAY-2). */
+  async #probe(): Promise<void> {
+    const { prefix, gateway } = this.#options;
+    this.#isProbing = true;
+    await groupRevision(gateway, prefix);
+    this.#isProbing = false;
   }
 
   /** Whether the group is known to be as it was. */

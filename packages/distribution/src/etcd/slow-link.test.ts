@@ -1,0 +1,154 @@
+import { setImmediate as eventLoopTurn } from 'node:timers/promises';
+import { virtualTime } from '@ganglion/runtime/testing';
+import { expect, it } from 'vitest';
+import { Calls } from './calls.js';
+import type { Answer, Caller } from './gateway.js';
+import { GROUP } from './group-keys.js';
+import { GroupView } from './group-view.js';
+import { Grant } from './session.js';
+import type { Transaction } from './transaction.js';
+import { GroupWriter } from './writer.js';
+
+const REQUEST_MS = 5_000;
+const RETRY_MS = 250;
+const MIB = 2 ** 20;
+
+const lost = { kind: 'lost', reason: 'x' } as const;
+const text = (base64: string): string => Buffer.from(base64, 'base64').toString();
+
+/** The member `a` behind a link on which commands take their time, and nothing else does. */
+function behind(bytesPerMs: number) {
+  const time = virtualTime();
+  const view = new GroupView('/g', { retainedMax: 999, retainedBytesMax: 99 * MIB });
+  const calls = new Calls();
+  const link = { bytesPerMs, isBroken: (): boolean => false, questions: 0 };
+  const attempts: { count: number; limitMs: number; arrive: () => boolean }[] = [];
+  const commit = (puts: readonly (readonly [string, string])[]): void => {
+    const revision = view.revision + 1;
+    view.apply(puts.map(([key, value]) => (
+      { key, value: Buffer.from(value), revision, session: '0' }
+    )));
+    calls.done(view.member('a').done);
+  };
+  const transact = async ({ success }: Transaction, limitMs: number): Promise<Answer<object>> => {
+    if (link.isBroken()) return lost;
+    const { revision } = view.group;
+    const puts = success.flatMap((each) => ('request_put' in each ? [each.request_put] : []))
+      .map(({ key, value }) => [text(key).slice('/g/'.length), text(value)] as const);
+    const arrive = (): boolean => {
+      if (view.group.revision !== revision) return false;
+      commit(puts);
+      return true;
+    };
+    const commands = puts.filter(([key]) => key.startsWith('commands/'));
+    attempts.push({ count: commands.length, limitMs, arrive });
+    const tookMs = commands.reduce((sum, [, { length }]) => sum + length, 0) / link.bytesPerMs;
+    await time.timers.sleep(Math.min(tookMs, limitMs));
+    if (tookMs > limitMs) return lost;
+    return { kind: 'done', body: arrive() ? { succeeded: true } : {} };
+  };
+  const gateway: Caller = {
+    call: async <Body>(path: string, body: object, limitMs = REQUEST_MS) => {
+      if (path === '/v3/kv/txn') return transact(body as Transaction, limitMs) as Promise<never>;
+      link.questions += 1;
+      return { kind: 'done', body: {} as Body };
+    },
+  };
+  commit([
+    ['members/"a"', '{"isMember":true,"boot":"","done":0}'],
+    [GROUP, '{"ganglion":1,"commands":0,"claims":0}'],
+  ]);
+  const session = { boot: '7', grant: new Grant('7', time.clock), lose: () => undefined };
+  const writer = new GroupWriter({
+    id: 'a', prefix: '/g', bytesMax: MIB, gateway, view, session, calls, clock: time.clock,
+    requestMs: REQUEST_MS,
+  });
+  const settled: unknown[] = [];
+  const propose = (count: number, bytes: number): void => {
+    for (let n = 0; n < count; n += 1)
+      calls.add({ kind: 'command', data: Buffer.alloc(bytes) }, (result) => settled.push(result));
+  };
+  const run = async (ms: number): Promise<void> => {
+    for (let passedMs = 0; passedMs < ms; passedMs += RETRY_MS) {
+      writer.tick();
+      await time.run(RETRY_MS);
+    }
+  };
+  const limits = (): readonly number[] => attempts.map(({ limitMs }) => limitMs);
+  return { link, view, attempts, limits, settled, propose, run, writer };
+}
+
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n + 1);
+
+it('UPLOAD-1: a batch that is too slow is sent in smaller ones, with no more time', async () => {
+  const { attempts, limits, settled, propose, run } = behind(150);
+  propose(100, 10_000);
+  await run(15_000);
+  expect(settled).toEqual(upTo(100));
+  expect(attempts.map(({ count }) => count)).toEqual([100, 25, 25, 25, 25]);
+  expect(new Set(limits())).toEqual(new Set([REQUEST_MS]));
+});
+
+it('UPLOAD-1: batches grow again when the link has recovered', async () => {
+  const { link, attempts, propose, run } = behind(150);
+  propose(275, 10_000);
+  await run(REQUEST_MS);
+  link.bytesPerMs = 10_000;
+  await run(1_000);
+  expect(attempts.map(({ count }) => count)).toEqual([100, 25, 50, 100, 100]);
+});
+
+it.each([0, 1])('CONSENSUS-1: the larger attempt arrives after %i smaller', async (smaller) => {
+  const { view, attempts, settled, propose, run } = behind(150);
+  propose(100, 10_000);
+  await run(6_000 + smaller * 2_000);
+  expect([attempts.length, attempts[0]?.arrive()]).toEqual([2 + smaller, smaller === 0]);
+  await run(15_000);
+  expect([settled, view.history.length]).toEqual([upTo(100), 100]);
+});
+
+it('UPLOAD-2: one command has twice the time after each loss, and the next keeps it', async () => {
+  const { limits, settled, propose, run } = behind(80);
+  propose(2, 1_000_000);
+  await run(45_000);
+  expect([settled, limits()]).toEqual([[1, 2], [5_000, 10_000, 20_000, 25_000]]);
+});
+
+it('UPLOAD-2: also where every other attempt goes to an endpoint that is down', async () => {
+  const { link, settled, propose, run } = behind(80);
+  let count = 0;
+  link.isBroken = () => (count += 1) % 2 === 0;
+  propose(1, 1_000_000);
+  await run(30_000);
+  expect(settled).toEqual([1]);
+});
+
+it('UPLOAD-2: that time has a bound, and a small command gets none of it', async () => {
+  for (const [bytes, limitMs] of [[MIB, 16 * REQUEST_MS], [4_096, REQUEST_MS]] as const) {
+    const { limits, propose, run } = behind(0);
+    propose(1, bytes);
+    await run(200_000);
+    expect(Math.max(...limits())).toBe(limitMs);
+  }
+});
+
+it('UPLOAD-2: etcd is asked for a sign of life only while an attempt has more time', async () => {
+  const { link, propose, run } = behind(125);
+  propose(1, 1_000_000);
+  await run(REQUEST_MS);
+  expect(link.questions).toBe(0);
+  await run(20_000);
+  expect(link.questions).toBe(8_000 / RETRY_MS);
+});
+
+it('UPLOAD-2: a node that stops does not wait for an attempt that has more time', async () => {
+  const { propose, run, writer } = behind(125);
+  const isOver = async (): Promise<boolean> => (
+    Promise.race([writer.over.then(() => true), eventLoopTurn(false)])
+  );
+  propose(1, 1_000_000);
+  await run(1_000);
+  expect(await isOver()).toBe(false);
+  await run(REQUEST_MS);
+  expect(await isOver()).toBe(true);
+});

@@ -24,6 +24,7 @@ import { Reads } from './reads.js';
 import { requireEtcd } from './server.js';
 import { Session } from './session.js';
 import { founding } from './transaction.js';
+import { TURN_MS } from './turns.js';
 import { withdraw, withdrawBut } from './withdrawal.js';
 import { GroupWriter } from './writer.js';
 
@@ -63,8 +64,10 @@ class EtcdConsensus implements Consensus {
       granted: () => this.#changed(),
       refused: (reason) => this.#writer.refuse(reason),
     });
+    // No longer, since the time for a start must outlast the turn of another node.
+    const turnMsMax = Math.max(TURN_MS, leaseMs);
     this.#writer = new GroupWriter({
-      id, prefix, bytesMax, requestMs, gateway, view, session, calls, clock,
+      id, prefix, bytesMax, requestMs, turnMsMax, gateway, view, session, calls, clock,
     });
     this.#leases = new Leases({
       waitersMax: options.leaseWaitersMax,

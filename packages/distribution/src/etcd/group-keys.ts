@@ -6,7 +6,8 @@
  * `commands/N`   the bytes of a command
  * `members/ID`   a `Member`; the id is in JSON's quotes
  * `claims/EPOCH` a claim on a lease, which lives as long as its session
- * `turns/ID`     empty: the node is in line to write (turns.ts), which is no change of the group
+ * `turns/ID`     the node is in line to write, for so many milliseconds (turns.ts); that is no
+ *                change of the group
  */
 
 /** A node that is a member, or was one. */

@@ -17,6 +17,14 @@ export interface Claim extends ClaimText {
   readonly session: string;
 }
 
+/** A node that is in line to write. */
+interface Turn {
+  readonly id: string;
+  /** The revision since which it is. */
+  readonly place: number;
+  readonly wantedMs: number;
+}
+
 const NOBODY: Member = Object.freeze({ isMember: false, boot: '', done: 0 });
 const NOTHING = Object.freeze({ revision: 0, commands: 0, claims: 0 });
 
@@ -36,7 +44,7 @@ export class GroupView {
   readonly #members = new Map<string, Member>();
   readonly #claims = new Map<number, Claim>();
   readonly #names = new Map<string, number[]>();
-  readonly #turns = new Map<string, number>();
+  readonly #turns = new Map<string, Turn>();
   #touched = new Set<number>();
   #group: Omit<GroupText, 'ganglion'> & { readonly revision: number } = NOTHING;
   #revision = 0;
@@ -87,9 +95,9 @@ export class GroupView {
     return touched;
   }
 
-  /** Who is in line to write, and since which revision; the first first. */
-  line(): readonly (readonly [id: string, place: number])[] {
-    return [...this.#turns].toSorted(([, a], [, b]) => a - b);
+  /** The first first. */
+  line(): readonly Turn[] {
+    return [...this.#turns.values()].toSorted((a, b) => a.place - b.place);
   }
 
   /**
@@ -136,7 +144,7 @@ export class GroupView {
     } else if (folder === 'turns') {
       const id = JSON.parse(name) as string;
       if (value === undefined) this.#turns.delete(id);
-      else this.#turns.set(id, change.revision);
+      else this.#turns.set(id, { id, place: change.revision, wantedMs: Number(value.toString()) });
     } else if (folder === 'claims') {
       const epoch = numberOf(key);
       this.#touched.add(epoch);

@@ -3,10 +3,11 @@ import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 import { Calls } from './calls.js';
 import type { Answer, Caller } from './gateway.js';
-import { GROUP } from './group-keys.js';
+import { GROUP, turnKey } from './group-keys.js';
 import { GroupView } from './group-view.js';
 import { Grant } from './session.js';
 import type { Transaction } from './transaction.js';
+import { Turns } from './turns.js';
 import { GroupWriter } from './writer.js';
 
 const REQUEST_MS = 5_000;
@@ -16,17 +17,17 @@ const MIB = 2 ** 20;
 const lost = { kind: 'lost', reason: 'x' } as const;
 const text = (base64: string): string => Buffer.from(base64, 'base64').toString();
 
-/** The member `a` behind a link on which commands take their time, and nothing else does. */
-function behind(bytesPerMs: number) {
+/** An etcd behind a link on which commands take their time, and nothing else does. */
+function etcdBehind(bytesPerMs: number) {
   const time = virtualTime();
   const view = new GroupView('/g', { retainedMax: 999, retainedBytesMax: 99 * MIB });
   const calls = new Calls();
   const link = { bytesPerMs, isBroken: (): boolean => false, questions: 0 };
   const attempts: { count: number; limitMs: number; arrive: () => boolean }[] = [];
-  const commit = (puts: readonly (readonly [string, string])[]): void => {
+  const commit = (puts: readonly (readonly [string, string?])[]): void => {
     const revision = view.revision + 1;
     view.apply(puts.map(([key, value]) => (
-      { key, value: Buffer.from(value), revision, session: '0' }
+      { key, value: value === undefined ? value : Buffer.from(value), revision, session: '0' }
     )));
     calls.done(view.member('a').done);
   };
@@ -37,7 +38,7 @@ function behind(bytesPerMs: number) {
       .map(({ key, value }) => [text(key).slice('/g/'.length), text(value)] as const);
     const arrive = (): boolean => {
       if (view.group.revision !== revision) return false;
-      commit(puts);
+      commit([[turnKey('a')], ...puts]);
       return true;
     };
     const commands = puts.filter(([key]) => key.startsWith('commands/'));
@@ -50,6 +51,11 @@ function behind(bytesPerMs: number) {
   const gateway: Caller = {
     call: async <Body>(path: string, body: object, limitMs = REQUEST_MS) => {
       if (path === '/v3/kv/txn') return transact(body as Transaction, limitMs) as Promise<never>;
+      if (path === '/v3/kv/put') {
+        const { key, value = '' } = body as { key: string; value?: string };
+        commit([[text(key).slice('/g/'.length), text(value)]]);
+        return { kind: 'done', body: { header: { revision: String(view.revision) } } as Body };
+      }
       link.questions += 1;
       return { kind: 'done', body: {} as Body };
     },
@@ -58,24 +64,37 @@ function behind(bytesPerMs: number) {
     ['members/"a"', '{"isMember":true,"boot":"","done":0}'],
     [GROUP, '{"ganglion":1,"commands":0,"claims":0}'],
   ]);
+  return { time, view, calls, link, attempts, commit, gateway };
+}
+
+/** The member `a` of such an etcd. */
+function behind(bytesPerMs: number, turnMsMax = 10_000) {
+  const { time, view, calls, link, attempts, commit, gateway } = etcdBehind(bytesPerMs);
   const session = { boot: '7', grant: new Grant('7', time.clock), lose: () => undefined };
   const writer = new GroupWriter({
     id: 'a', prefix: '/g', bytesMax: MIB, gateway, view, session, calls, clock: time.clock,
-    requestMs: REQUEST_MS,
+    requestMs: REQUEST_MS, turnMsMax,
   });
   const settled: unknown[] = [];
   const propose = (count: number, bytes: number): void => {
     for (let n = 0; n < count; n += 1)
       calls.add({ kind: 'command', data: Buffer.alloc(bytes) }, (result) => settled.push(result));
   };
-  const run = async (ms: number): Promise<void> => {
+  const near = new Turns('b', view, time.clock, turnMsMax);
+  /** Another member, next to etcd, changes the group whenever the line lets it. */
+  const writeNear = (): void => {
+    near.queued(0);
+    if (near.next() === 'write') commit([[GROUP, JSON.stringify({ ganglion: 1, ...view.group })]]);
+  };
+  const run = async (ms: number, meanwhile?: () => void): Promise<void> => {
     for (let passedMs = 0; passedMs < ms; passedMs += RETRY_MS) {
       writer.tick();
+      meanwhile?.();
       await time.run(RETRY_MS);
     }
   };
   const limits = (): readonly number[] => attempts.map(({ limitMs }) => limitMs);
-  return { link, view, attempts, limits, settled, propose, run, writer };
+  return { link, view, attempts, limits, settled, propose, run, writer, writeNear };
 }
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n + 1);
@@ -151,4 +170,18 @@ it('UPLOAD-2: a node that stops does not wait for an attempt that has more time'
   expect(await isOver()).toBe(false);
   await run(REQUEST_MS);
   expect(await isOver()).toBe(true);
+});
+
+it('TURNS-3: a command that takes seconds gets through beside a steady writer', async () => {
+  const { attempts, settled, propose, run, writeNear } = behind(300);
+  propose(1, 1_000_000);
+  await run(8_000, writeNear);
+  expect([settled, attempts.length]).toEqual([[1], 2]);
+});
+
+it('UPLOAD-1: a batch that outlasts the longest turn is made smaller', async () => {
+  const { settled, propose, run, writeNear } = behind(450, 2_000);
+  propose(100, 10_000);
+  await run(15_000, writeNear);
+  expect(settled).toEqual(upTo(100));
 });

@@ -9,7 +9,9 @@ function line() {
   const view = new GroupView('/g', { retainedMax: 9, retainedBytesMax: 99 });
   const see = (id: string, revision: number, isIn = true): void => view.apply(
     [{ key: turnKey(id), value: isIn ? Buffer.alloc(0) : undefined, revision, session: '1' }]);
-  return { time, see, turns: new Turns('a', view, time.clock) };
+  const seeWish = (id: string, revision: number, wish: string): void => view.apply(
+    [{ key: turnKey(id), value: Buffer.from(wish), revision, session: '1' }]);
+  return { time, see, seeWish, turns: new Turns('a', view, time.clock, 10_000) };
 }
 
 it('TURNS-1: who has lost writes again after those who were in line before', () => {
@@ -36,4 +38,38 @@ it('TURNS-2: one that does not write is passed over, until it gets in line anew'
   expect(turns.next()).toBe('write');
   see('z', 2);
   expect(turns.next()).toBe('wait');
+});
+
+it.each([
+  ['3000', 3_000], ['999999', 10_000], ['1', TURN_MS], ['what', TURN_MS],
+])('TURNS-3: one that wants %s ms is passed over after %i', async (wish, waitMs) => {
+  const { time, seeWish, turns } = line();
+  seeWish('z', 1, wish);
+  turns.queued(0);
+  expect(turns.next()).toBe('wait');
+  await time.run(waitMs - 1);
+  expect(turns.next()).toBe('wait');
+  await time.run(1);
+  expect(turns.next()).toBe('write');
+});
+
+it('TURNS-3: a node wants twice what its last transaction took, if that can be had', () => {
+  const { turns } = line();
+  const wishes = [20, 1_400, 7_000, 10_000, 1_400, undefined].map((tookMs) => {
+    turns.written(false, tookMs);
+    return turns.wantedMs;
+  });
+  expect(wishes).toEqual([TURN_MS, 2_800, 10_000, TURN_MS, 2_800, TURN_MS]);
+});
+
+it('TURNS-3: and twice a turn that it has lost, but not the longest again and again', () => {
+  const { turns } = line();
+  turns.written(true, 20);
+  const wishes = Array.from({ length: 6 }, (_, place) => {
+    const { wantedMs } = turns;
+    turns.queued(place + 1);
+    turns.written(true, 20);
+    return wantedMs;
+  });
+  expect(wishes).toEqual([1_000, 2_000, 4_000, 8_000, 10_000, 1_000]);
 });

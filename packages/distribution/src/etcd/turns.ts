@@ -4,7 +4,10 @@
  *
  * TURNS-1: who has lost to another, or finds others in line, gets in line. Only the first writes,
  *   and its transaction takes it out.
- * TURNS-2: one that is first for TURN_MS is passed over: it may be gone.
+ * TURNS-2: one that is first for the time of its turn is passed over: it may be gone.
+ * TURNS-3: a turn lasts TURN_MS, or up to a bound what its node wants: twice what its last
+ *   transaction took, or twice a turn that it has lost. Where even the longest would be in vain,
+ *   the others are not held up for it.
  */
 import type { Clock } from '@ganglion/runtime/contract';
 import type { GroupView } from './group-view.js';
@@ -17,16 +20,24 @@ export class Turns {
   readonly #id: string;
   readonly #view: GroupView;
   readonly #clock: Clock;
+  readonly #turnMsMax: number;
   /** Taken for the next transaction; 0 if that was tried in vain. */
   #place: number | undefined;
   #hasLost = false;
+  #wantedMs = TURN_MS;
   #awaited = { place: 0, untilMs: 0 };
   #passed = 0;
 
-  constructor(id: string, view: GroupView, clock: Clock) {
+  constructor(id: string, view: GroupView, clock: Clock, turnMsMax: number) {
     this.#id = id;
     this.#view = view;
     this.#clock = clock;
+    this.#turnMsMax = turnMsMax;
+  }
+
+  /** For this node's next turn. */
+  get wantedMs(): number {
+    return this.#wantedMs;
   }
 
   /** What a node does that has something to write. */
@@ -40,18 +51,30 @@ export class Turns {
     this.#place = place;
   }
 
-  /** A transaction is over. @param hasLost to another */
-  written(hasLost: boolean): void {
+  /**
+   * A transaction is over.
+   * @param hasLost to another
+   * @param tookMs until its answer, if it had one
+   */
+  written(hasLost: boolean, tookMs = 0): void {
+    const hasLostTurn = hasLost && this.#place !== undefined;
+    const neededMs = Math.max(tookMs, hasLostTurn ? this.#wantedMs : 0);
+    this.#wantedMs = neededMs < this.#turnMsMax ? this.#bounded(Math.ceil(2 * neededMs)) : TURN_MS;
     this.#place = undefined;
     this.#hasLost = hasLost;
   }
 
+  #bounded(wantedMs: number): number {
+    return wantedMs > TURN_MS ? Math.min(wantedMs, this.#turnMsMax) : TURN_MS;
+  }
+
   #isAnothers(): boolean {
     const nowMs = this.#clock.monotonicMs();
-    for (const [id, place] of this.#view.line()) {
+    for (const { id, place, wantedMs } of this.#view.line()) {
       if (place <= this.#passed) continue;
       if (id === this.#id) return false;
-      if (place !== this.#awaited.place) this.#awaited = { place, untilMs: nowMs + TURN_MS };
+      if (place !== this.#awaited.place)
+        this.#awaited = { place, untilMs: nowMs + this.#bounded(wantedMs) };
       if (nowMs < this.#awaited.untilMs) return true;
       this.#passed = place;
     }

@@ -16,6 +16,7 @@ const STRETCH_MAX = 16;
 export interface UploadsOptions {
   readonly bytesMax: number;
   readonly requestMs: number;
+  readonly turnMsMax: number;
 }
 
 export interface Attempt {
@@ -49,8 +50,8 @@ export class Uploads {
   }
 
   attempted({ bytes, tookMs, end }: Attempt): void {
-    const { bytesMax, requestMs } = this.#options;
-    const slowMs = requestMs / 2;
+    const { bytesMax, requestMs, turnMsMax } = this.#options;
+    const slowMs = Math.min(requestMs, turnMsMax) / 2;
     // An endpoint that is down says nothing of the link to the others.
     this.#tookMs = end === 'lost' ? Math.max(this.#tookMs, tookMs) : tookMs;
     if (end !== 'answered' && tookMs >= slowMs && bytes > BYTES_MIN) {

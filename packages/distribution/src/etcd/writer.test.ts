@@ -45,7 +45,7 @@ function member(answers: readonly Answer<object>[]) {
   };
   const writer = new GroupWriter({
     id: 'a', prefix: '/g', bytesMax: 99, gateway, view, session, calls, clock: virtualTime().clock,
-    requestMs: 5_000,
+    requestMs: 5_000, turnMsMax: 10_000,
   });
   const settled: unknown[] = [];
   const propose = async (): Promise<void> => {

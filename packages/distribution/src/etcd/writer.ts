@@ -8,7 +8,7 @@ import { bytesOf } from './calls.js';
 import type { Call, Calls } from './calls.js';
 import { NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
 import type { Answer, Caller } from './gateway.js';
-import { keyOf, turnKey } from './group-keys.js';
+import { base64, keyOf, turnKey } from './group-keys.js';
 import { groupRevision, refusal } from './group-revision.js';
 import type { GroupView } from './group-view.js';
 import type { Grant, Session } from './session.js';
@@ -22,6 +22,7 @@ export interface GroupWriterOptions {
   readonly prefix: string;
   readonly bytesMax: number;
   readonly requestMs: number;
+  readonly turnMsMax: number;
   readonly gateway: Caller;
   readonly view: GroupView;
   readonly session: Pick<Session, 'boot' | 'grant' | 'lose'>;
@@ -49,7 +50,7 @@ export class GroupWriter {
 
   constructor(options: GroupWriterOptions) {
     this.#options = options;
-    this.#turns = new Turns(options.id, options.view, options.clock);
+    this.#turns = new Turns(options.id, options.view, options.clock, options.turnMsMax);
     this.#uploads = new Uploads(options);
   }
 
@@ -94,7 +95,8 @@ export class GroupWriter {
   async #queue(grant: Grant): Promise<void> {
     type Put = { readonly header: { readonly revision: string } };
     const { id, prefix, gateway } = this.#options;
-    const put = { key: keyOf(prefix, turnKey(id)), lease: grant.id };
+    const value = base64(String(this.#turns.wantedMs));
+    const put = { key: keyOf(prefix, turnKey(id)), value, lease: grant.id };
     this.#isBusy = true;
     const answer = await gateway.call<Put>('/v3/kv/put', put);
     this.#isBusy = false;
@@ -142,7 +144,7 @@ export class GroupWriter {
     const isBeaten = answer.kind === 'done' && answer.body.succeeded !== true;
     const answered = isBeaten ? 'beaten' : 'answered';
     this.#uploads.attempted({ bytes, tookMs, end: answer.kind === 'lost' ? 'lost' : answered });
-    this.#turns.written(isBeaten);
+    this.#turns.written(isBeaten, answer.kind === 'done' ? tookMs : undefined);
     return answer;
   }
 

@@ -24,11 +24,21 @@ afterAll(() => {
   flow.isOn = false;
 });
 
-describe('SimulatedNetwork', () => {
-  const network = new SimulatedNetwork(parts);
-  let made = 0;
+const network = new SimulatedNetwork(parts);
+let made = 0;
+
+describe.for([
+  { what: 'SimulatedNetwork', bytesPerMs: Infinity },
+  { what: 'a SimulatedProcess on a narrow line', bytesPerMs: 10_000 },
+])('the transport of $what', ({ bytesPerMs }) => {
   const subject = {
-    create: (limits = {}) => network.transport(`host ${made += 1}`, limits),
+    create: (limits = {}) => {
+      const host = `host ${made += 1}`;
+      const transport = network.transport(host, limits);
+      if (bytesPerMs === Infinity) return transport;
+      network.narrow(host, bytesPerMs);
+      return new SimulatedProcess(parts.timers, parts.random).transport(transport);
+    },
     freeAddress: () => `address ${made += 1}`,
     deadAddress: async () => 'nobody',
     malformedAddress: '',
@@ -37,7 +47,9 @@ describe('SimulatedNetwork', () => {
     skip(requires?.(subject) === false, 'capability not declared');
     await expect((async () => run(subject))()).resolves.toBeUndefined();
   });
+});
 
+describe('SimulatedNetwork', () => {
   it('TRANSPORT-1: nothing arrives after a frame that met a cut, healed or not', async () => {
     const frames: number[] = [];
     const over = new Promise<Error | undefined>((onClose) => {
@@ -76,26 +88,6 @@ describe('SimulatedNetwork', () => {
     (await connect()).send(Uint8Array.of(1));
     await time.timers.sleep(20);
     expect(heard).toEqual(['close at client', 'frame at server']);
-  });
-});
-
-describe('the transport of a SimulatedProcess on a narrow line', () => {
-  const network = new SimulatedNetwork(parts);
-  let made = 0;
-  const subject = {
-    create: (limits = {}) => {
-      const host = `host ${made += 1}`;
-      network.narrow(host, 10_000);
-      const process = new SimulatedProcess(parts.timers, parts.random);
-      return process.transport(network.transport(host, limits));
-    },
-    freeAddress: () => `address ${made += 1}`,
-    deadAddress: async () => 'nobody',
-    malformedAddress: '',
-  };
-  it.for(transportConformance)('$name', async ({ requires, run }, { skip }) => {
-    skip(requires?.(subject) === false, 'capability not declared');
-    await expect((async () => run(subject))()).resolves.toBeUndefined();
   });
 });
 

@@ -141,7 +141,7 @@ export class BehaviourDirectory {
   }
 
   /** Writes as many names of messages as fit the rest of an entry. Every thread writes the same. */
-  nameMessages(index: number, names: readonly string[]): void {
+  private nameMessages(index: number, names: readonly string[]): void {
     const rest = this.restOf(index);
     rest.set(new TextEncoder().encode(`${names.join('\n')}\n`).subarray(0, rest.length));
   }
@@ -167,7 +167,8 @@ export class BehaviourDirectory {
   }
 
   /** A thread has the code of an index (DIRECTORY-4). */
-  declare(index: number, { code }: AnyBehaviour): void {
+  declare(index: number, { code, messages }: AnyBehaviour): void {
+    this.nameMessages(index, Object.keys(messages));
     if (code.returned !== undefined)
       this.region.words[this.entryOf(index) + BehaviourEntry.plain.returns] = 1;
   }

@@ -529,6 +529,9 @@ test.for([
   b.main.names.register('counter', own);
   const counter = a.actorOn('b', 'counter', Counter);
   await nodes.settle();
+  // A real control thread has no programs, and finds the names here.
+  const { directory } = a.main;
+  expect(directory.messagesAt(directory.indexOf(Counter))).toEqual(['increment', 'get', 'fail']);
   if (cause === 'waiting') b.exit(own, 'normal');
   else nodes.change('b', 'suspect');
   b.step(0);

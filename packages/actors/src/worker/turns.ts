@@ -158,7 +158,6 @@ export class WorkerTurns implements TurnWorker<ActorSelf> {
       this.lives.starts.park(thread.mail.own[READY], [behaviour]);
       return NOBODY;
     }
-    thread.directory.nameMessages(behaviour, program.messages.map(({ name }) => name));
     this.compiled[behaviour] = compileTurns(thread, this, behaviour, program);
     return behaviour;
   }

@@ -21,6 +21,13 @@ test('of the nodes that are gone the last are remembered, however many ids come 
   expect([3, 4, 5].map((number) => peers.isGone(number))).toEqual([false, true, true]);
 });
 
+test('a frame is not taken for one to another id that has had its number', () => {
+  const peers = new Peers({ id: 'a', number: 1 } as ClusterSeat, timers, () => undefined);
+  peers.leave(peers.meet({ id: 'b', number: 2, state: 'alive' }) as Peer, 0);
+  const ids = ['b', 'c'].map((id) => peers.addressee(id, { low: 7, high: 2 << 16 })?.id);
+  expect(ids).toEqual(['b', undefined]);
+});
+
 test('frames for nodes in turn travel as one for each', () => {
   const sent: string[] = [];
   const send: ClusterSeat['send'] = (to) => void sent.push(to);

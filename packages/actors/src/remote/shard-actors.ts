@@ -66,6 +66,12 @@ export class ShardActors {
     return own;
   }
 
+  /** A user sends no more. */
+  forget(user: Peer): void {
+    for (const own of this.#byKey.values())
+      if (own.users.includes(user)) own.users = own.users.filter((other) => other !== user);
+  }
+
   /** Of all that had not ended at the last `sweep`. */
   keys(): Iterable<string> {
     return this.#byKey.keys();
@@ -79,8 +85,8 @@ export class ShardActors {
   }
 
   /**
-   * Shuts down those that have nothing to do.
-   * @returns the others' messages and turns; Infinity while one has a user that may still send
+   * Shuts down those that have nothing to do, and no user that may still send.
+   * @returns the others' messages and turns
    */
   dismissIdle(maySend: (user: Peer) => boolean): number {
     const { thread } = this.#parts;
@@ -92,9 +98,8 @@ export class ShardActors {
       const waiting = Math.max(0, waitingFor(thread, indexOfId(own.low)));
       const busy = thread.words[thread.blockOf(own.low) + scheduled];
       const work = waiting + busy + (awaited.get(idKey(own.low, own.high)) ?? 0);
-      const coming = own.users.some(maySend) ? Infinity : 0;
-      if (work + coming === 0) this.#dismiss(own);
-      else if (thread.isAlive(own.low, own.high)) backlog += work + coming;
+      if (work === 0 && !own.users.some(maySend)) this.#dismiss(own);
+      else if (thread.isAlive(own.low, own.high)) backlog += work;
     }
     return backlog;
   }

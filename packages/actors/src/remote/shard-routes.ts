@@ -27,6 +27,9 @@ import type { ToldExit } from './told-exit.js';
 /** Before a holder that did not start an actor is asked again; it doubles while that is full. */
 const RETRY_MS = Object.freeze({ min: 100, max: 1_000 });
 
+const MOVED = missing('shutdown', 'it has moved');
+const LOST = missing('nodeLost', 'it has moved');
+
 export interface ShardRoutesParts {
   readonly thread: ActorThread;
   readonly standIns: StandIns;
@@ -45,7 +48,9 @@ interface Holder {
   /** True until it has said that no straggler of a holder before is left (SHARD-7). */
   isShared: boolean;
   /** Of the actors before it, where their own is not heard of. */
-  readonly exit: ToldExit;
+  exit: ToldExit;
+  /** Of the holder before, who may yet say that it gives the shard up. */
+  readonly epochBefore: number | undefined;
 }
 
 interface Route {
@@ -148,7 +153,7 @@ export class ShardRoutes {
       route.holder.isOpen = false;
       for (const { standIns } of route.targets.values())
         for (const standIn of standIns) standIn.isMoving = standIn.actor !== undefined;
-    }
+    } else if (route?.holder?.epochBefore === epochIn(frame)) route.holder.exit = MOVED;
     peer.send(FrameKind.closed, frame);
   }
 
@@ -177,8 +182,9 @@ export class ShardRoutes {
   }
 
   #move(route: Route, peer: Peer, epoch: number): void {
-    const exit = missing(route.holder?.isOpen === false ? 'shutdown' : 'nodeLost', 'it has moved');
-    route.holder = { peer, epoch, exit, isOpen: true, isShared: true };
+    const exit = route.holder?.isOpen === false ? MOVED : LOST;
+    const epochBefore = route.holder?.epoch;
+    route.holder = { peer, epoch, exit, epochBefore, isOpen: true, isShared: true };
     for (const { standIns } of route.targets.values()) for (const standIn of standIns) {
       standIn.isMoving = standIn.actor !== undefined;
       if (this.#asked.delete(standIn)) this.#parts.requests.forget(standIn);

@@ -6,6 +6,7 @@ import { ref, reply, u32, value } from '../kinds.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import { SteppedLeases } from '../testing/stepped-leases.js';
 import { SteppedSeat } from '../testing/stepped-seats.js';
+import { ShardActors } from './shard-actors.js';
 import { homeOf, shardOf } from './shard-map.js';
 
 let scene: Scene;
@@ -212,21 +213,21 @@ test('SHARD-8: a second lease keeps no actor alive whose first has ended before'
   expect(await scene.nodeOf(BUSY)).toBe(3);
 });
 
-/** What a sends to b is on its way until the result is called. */
-function delayWayToHolder(): () => void {
+/** What one node sends to another is on its way until the result lets all arrive, or so many. */
+function delayWay(from: string, into: string): (count?: number) => void {
   const { send } = SteppedSeat.prototype;
   const way: (() => void)[] = [];
   const spy = vi.spyOn(SteppedSeat.prototype, 'send');
   spy.mockImplementation(function (this: SteppedSeat, to, frame, attachment) {
     const copy = frame.slice();
     const arrive = (): void => send.call(this, to, copy, attachment);
-    if (this.id === 'a' && to === 'b') way.push(arrive);
+    if (this.id === from && to === into) way.push(arrive);
     else arrive();
   });
   onTestFinished(() => spy.mockRestore());
-  return () => {
-    spy.mockRestore();
-    for (const arrive of way) arrive();
+  return (count = Infinity) => {
+    if (count === Infinity) spy.mockRestore();
+    for (const arrive of way.splice(0, count)) arrive();
   };
 }
 
@@ -235,7 +236,7 @@ async function withSlowSender(): Promise<{ asked: Promise<unknown>; arrive: () =
   scene = new Scene();
   await scene.join('b');
   await scene.nodeOf(IDLE);
-  const arrive = delayWayToHolder();
+  const arrive = delayWay('a', 'b');
   const asked = scene.rooms.of(IDLE).ask.epoch({ timeoutMs: 60_000 }).catch(String);
   await scene.join('c');
   return { asked, arrive };
@@ -262,9 +263,50 @@ test('SHARD-3: a move waits for a slow node that was not the first to use a key'
   await scene.join('b');
   await scene.soon(scene.epochOf(IDLE, scene.nodes.system('b')));
   await scene.nodeOf(IDLE);
-  delayWayToHolder();
+  delayWay('a', 'b');
   await scene.join('c', 3_000);
   expect(scene.lives).toEqual([`+${IDLE}`]);
+});
+
+/** The shard has gone from b to c, and a, which monitors IDLE, has heard nothing of b since. */
+async function withSlowListener(isEnded: boolean): Promise<(count?: number) => void> {
+  scene = new Scene();
+  await scene.join('b');
+  await scene.nodeOf(IDLE);
+  scene.nodes.system('a').spawn(0, Guard).tell.watch({ room: scene.rooms.of(IDLE) });
+  await scene.pass();
+  const arrive = delayWay('b', 'a');
+  if (isEnded) scene.rooms.of(IDLE).tell.quit();
+  await scene.pass();
+  await scene.join('c', 3_000);
+  expect(scene.downs).toEqual([]);
+  return arrive;
+}
+
+test('SHARD-3: a slow node hears the true end of an actor that had ended before', async () => {
+  (await withSlowListener(true))();
+  await scene.pass();
+  expect(scene.downs).toEqual(['normal']);
+});
+
+test('SHARD-4: who hears of the next holder first takes the move for no loss', async () => {
+  const arrive = await withSlowListener(false);
+  arrive(Number.MAX_SAFE_INTEGER); // but not the exit that follows its answer
+  await scene.pass();
+  expect(scene.downs).toEqual(['shutdown']);
+});
+
+test('an actor of a key does not keep a node that has used it and is gone', async () => {
+  const forget = vi.spyOn(ShardActors.prototype, 'forget');
+  onTestFinished(() => forget.mockRestore());
+  scene = new Scene();
+  await scene.join('b');
+  await scene.nodeOf(IDLE);
+  scene.nodes.change('a', 'gone');
+  await scene.pass();
+  const [actors] = forget.mock.contexts as ShardActors[];
+  const maySend = vi.fn<() => boolean>(() => true);
+  expect([actors?.sweep(), actors?.dismissIdle(maySend), maySend.mock.calls]).toEqual([1, 0, []]);
 });
 
 test('SHARD-3: it waits for 10 s at most', async () => {
@@ -288,7 +330,7 @@ test('SHARD-3: a move waits little for a slow node that has no use for the shard
   scene = new Scene();
   await scene.join('b');
   await scene.soon(scene.epochOf(IDLE, scene.nodes.system('b')));
-  delayWayToHolder();
+  delayWay('a', 'b');
   await scene.join('c', 1_500);
   expect(await scene.soon(scene.epochOf(IDLE, scene.nodes.system('c')))).toBeGreaterThan(0);
 });

@@ -65,6 +65,8 @@ export class ShardTenure {
   readonly #actors: ShardActors;
   /** Who may still send to its actors. */
   readonly #senders = new Set<Peer>();
+  /** Who has asked for one of them: its mail, and exits for it, may be on their way. */
+  readonly #users = new Set<Peer>();
   readonly #over = new AbortController();
   #state: State = 'wanted';
   /** What its actors run under. */
@@ -109,7 +111,9 @@ export class ShardTenure {
   /** As `ShardActors.open`; undefined too if it may not. */
   open(asker: Peer, key: string): IdWords | undefined {
     const mayStart = this.#isServing && this.#lease?.isHeld() === true && !this.#isStraggler(key);
-    return mayStart ? this.#actors.open(asker, key, this.#epoch) : undefined;
+    if (!mayStart) return undefined;
+    this.#users.add(asker);
+    return this.#actors.open(asker, key, this.#epoch);
   }
 
   /** Says that it starts actors, if it does. */
@@ -138,6 +142,7 @@ export class ShardTenure {
   /** A node sends no more. */
   forget(peer: Peer): void {
     this.#senders.delete(peer);
+    if (this.#users.delete(peer)) this.#actors.forget(peer);
   }
 
   get #name(): string {
@@ -198,15 +203,20 @@ export class ShardTenure {
     await this.#end();
   }
 
-  /** Waits while the backlog falls below its least so far, which it can only so often. */
+  /**
+   * Waits for slow users, also if their actors have ended: they are to hear of that from here. Then
+   * while the backlog falls below its least so far, which it can only so often.
+   */
   #drain(): Promise<void> {
     const { thread } = this.#parts;
     let [least, endMs] = [Infinity, 0];
     const answeredMs = thread.clock.monotonicMs() + SLOW_ANSWER_MS - ANSWER_MS;
     return until(thread, Infinity, () => {
       const nowMs = thread.clock.monotonicMs();
-      const backlog = this.#actors.dismissIdle((user) =>
-        nowMs < answeredMs && user.state === 'alive' && this.#senders.has(user));
+      const maySend = (user: Peer): boolean =>
+        nowMs < answeredMs && user.state === 'alive' && this.#senders.has(user);
+      const work = this.#actors.dismissIdle(maySend);
+      const backlog = [...this.#users].some(maySend) ? Infinity : work;
       if (backlog < least || backlog === Infinity) [least, endMs] = [backlog, nowMs + REST_MS];
       return backlog === 0 || nowMs >= Math.min(endMs, this.#shard.deadlineMs());
     });

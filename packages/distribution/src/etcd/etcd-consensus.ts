@@ -64,8 +64,8 @@ class EtcdConsensus implements Consensus {
       granted: () => this.#changed(),
       refused: (reason) => this.#writer.refuse(reason),
     });
-    // No longer, since the time for a start must outlast the turn of another node.
-    const turnMsMax = Math.max(TURN_MS, leaseMs);
+    // No longer, since the time for a start must outlast the turns of other nodes.
+    const turnMsMax = Math.max(TURN_MS, Math.min(requestMs, leaseMs));
     this.#writer = new GroupWriter({
       id, prefix, bytesMax, requestMs, turnMsMax, gateway, view, session, calls, clock,
     });

@@ -22,7 +22,7 @@ function etcdBehind(bytesPerMs: number) {
   const time = virtualTime();
   const view = new GroupView('/g', { retainedMax: 999, retainedBytesMax: 99 * MIB });
   const calls = new Calls();
-  const link = { bytesPerMs, isBroken: (): boolean => false, questions: 0 };
+  const link = { bytesPerMs, roundTripMs: 0, isBroken: (): boolean => false, questions: 0 };
   const attempts: { count: number; limitMs: number; arrive: () => boolean }[] = [];
   const commit = (puts: readonly (readonly [string, string?])[]): void => {
     const revision = view.revision + 1;
@@ -43,7 +43,8 @@ function etcdBehind(bytesPerMs: number) {
     };
     const commands = puts.filter(([key]) => key.startsWith('commands/'));
     attempts.push({ count: commands.length, limitMs, arrive });
-    const tookMs = commands.reduce((sum, [, { length }]) => sum + length, 0) / link.bytesPerMs;
+    const bytes = commands.reduce((sum, [, { length }]) => sum + length, 0);
+    const tookMs = link.roundTripMs + bytes / link.bytesPerMs;
     await time.timers.sleep(Math.min(tookMs, limitMs));
     if (tookMs > limitMs) return lost;
     return { kind: 'done', body: arrive() ? { succeeded: true } : {} };
@@ -104,7 +105,7 @@ it('UPLOAD-1: a batch that is too slow is sent in smaller ones, with no more tim
   propose(100, 10_000);
   await run(15_000);
   expect(settled).toEqual(upTo(100));
-  expect(attempts.map(({ count }) => count)).toEqual([100, 25, 25, 25, 25]);
+  expect(attempts.map(({ count }) => count)).toEqual([100, 25, 50, 25]);
   expect(new Set(limits())).toEqual(new Set([REQUEST_MS]));
 });
 
@@ -115,6 +116,16 @@ it('UPLOAD-1: batches grow again when the link has recovered', async () => {
   link.bytesPerMs = 10_000;
   await run(1_000);
   expect(attempts.map(({ count }) => count)).toEqual([100, 25, 50, 100, 100]);
+});
+
+it.each([1_300, 3_000])('UPLOAD-1: so they do after an outage, %i ms away', async (roundTripMs) => {
+  const { link, attempts, settled, propose, run } = behind(0);
+  propose(1_000, 10_000);
+  await run(5 * REQUEST_MS);
+  Object.assign(link, { roundTripMs, bytesPerMs: Infinity });
+  await run(40 * roundTripMs);
+  const counts = attempts.map(({ count }) => count);
+  expect([counts.includes(1), counts.at(-2), settled.length]).toEqual([true, 100, 1_000]);
 });
 
 it.each([0, 1])('CONSENSUS-1: the larger attempt arrives after %i smaller', async (smaller) => {

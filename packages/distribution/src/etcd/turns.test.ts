@@ -53,6 +53,18 @@ it.each([
   expect(turns.next()).toBe('write');
 });
 
+it('TURNS-4: three slow nodes in line have the bound together, anew for each write', async () => {
+  const { time, seeWish, turns } = line();
+  for (const first of [1, 4]) {
+    for (const [n, id] of [...'xyz'].entries()) seeWish(id, first + n, '8000');
+    turns.queued(0);
+    const sinceMs = time.clock.monotonicMs();
+    while (turns.next() === 'wait') await time.run(TURN_MS);
+    expect(time.clock.monotonicMs() - sinceMs).toBe(10_000 + TURN_MS);
+    turns.written(false);
+  }
+});
+
 it('TURNS-3: a node wants twice what its last transaction took, if that can be had', () => {
   const { turns } = line();
   const wishes = [20, 1_400, 7_000, 10_000, 1_400, undefined].map((tookMs) => {

@@ -8,6 +8,7 @@
  * TURNS-3: a turn lasts TURN_MS, or up to a bound what its node wants: twice what its last
  *   transaction took, or twice a turn that it has lost. Where even the longest would be in vain,
  *   the others are not held up for it.
+ * TURNS-4: all that are before a node share that bound. After it each has TURN_MS.
  */
 import type { Clock } from '@ganglion/runtime/contract';
 import type { GroupView } from './group-view.js';
@@ -27,6 +28,8 @@ export class Turns {
   #wantedMs = TURN_MS;
   #awaited = { place: 0, untilMs: 0 };
   #passed = 0;
+  /** See TURNS-4; undefined until the next transaction has to wait. */
+  #patientUntilMs: number | undefined;
 
   constructor(id: string, view: GroupView, clock: Clock, turnMsMax: number) {
     this.#id = id;
@@ -62,6 +65,7 @@ export class Turns {
     this.#wantedMs = neededMs < this.#turnMsMax ? this.#bounded(Math.ceil(2 * neededMs)) : TURN_MS;
     this.#place = undefined;
     this.#hasLost = hasLost;
+    this.#patientUntilMs = undefined;
   }
 
   #bounded(wantedMs: number): number {
@@ -73,8 +77,10 @@ export class Turns {
     for (const { id, place, wantedMs } of this.#view.line()) {
       if (place <= this.#passed) continue;
       if (id === this.#id) return false;
-      if (place !== this.#awaited.place)
-        this.#awaited = { place, untilMs: nowMs + this.#bounded(wantedMs) };
+      if (place !== this.#awaited.place) {
+        const leftMs = (this.#patientUntilMs ??= nowMs + this.#turnMsMax) - nowMs;
+        this.#awaited = { place, untilMs: nowMs + this.#bounded(Math.min(wantedMs, leftMs)) };
+      }
       if (nowMs < this.#awaited.untilMs) return true;
       this.#passed = place;
     }

@@ -57,6 +57,18 @@ it('nodes with certificates meet by a file, see load, and place by device', LONG
   }
 });
 
+it('a node tells of mail for an actor that another node does not have', LONG, async () => {
+  const [first, second] = (await freePorts(2)).map((port) => `tcp://127.0.0.1:${port}`);
+  const letters = [];
+  const onEvent = (event) => event.kind === 'deadLetter' && letters.push(event);
+  const a = await start('a', { listen: first, system: { workers: 1, onEvent } });
+  await start('b', { listen: second, seeds: [first] });
+  await expect.poll(() => a.nodes(), PATIENCE).toMatchObject([{ state: 'alive' }]);
+  a.actorOn('b', 'nobody', Cell).tell.bump();
+  await expect.poll(() => letters, PATIENCE)
+    .toMatchObject([{ worker: undefined, receiver: 'Cell on b', message: 'bump' }]);
+});
+
 const skip = !capabilities(inRoot()).includes('etcd');
 
 it('nodes on a transport from outside let an etcd decide', { skip, ...LONG }, async () => {

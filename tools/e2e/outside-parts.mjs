@@ -24,9 +24,10 @@ export const abacus = nodePart('gpu', import.meta.url, 'abacus', () => ({
 
 export const Cell = actor(import.meta.url, 'Cell', {
   state: { count: u32 },
-  messages: { get: reply(u32), divide: reply(ref()) },
+  messages: { get: reply(u32), bump: {}, divide: reply(ref()) },
   receive: {
     get: (self, message) => message.reply(self.state.count),
+    bump: (self) => void (self.state.count += 1),
     divide: (self, message) => message.reply(self.spawn(Cell, { count: 2 }, { device: 'abacus' })),
   },
 });

@@ -76,6 +76,18 @@ test.for([
   expect(systemStats(system.main).deadLetters.waiting).toBe(given.counted);
 });
 
+test('LETTERS-3: mail that waits here when its actor ends is told of with the node', async () => {
+  const node = near();
+  const { link, system } = node;
+  const total = await standIn(node, 7);
+  link.receive(FrameKind.pause, far(7));
+  total.tell.add({ by: 1 });
+  await system.settle();
+  link.receive(FrameKind.end, { ...far(7), detail: reasonNumber('normal') });
+  await system.settle();
+  expect(system.events).toMatchObject([{ kind: 'deadLetter', receiver: 'Total#7 on far' }]);
+});
+
 test('a letter of an actor that has no stand-in here is of one that has ended', async () => {
   const { link, system } = await afterWriting();
   const told = link.last(FrameKind.tell);

@@ -42,7 +42,7 @@ it('TRICKLE-2: so it is if a heartbeat of the last has come during the election'
 it('TRICKLE-2: so it is if the next leader was this node', () => {
   const { after } = scene();
   expect([after(0, 1), after(5, 1)]).toEqual([true, false]);
-  expect([after(1, 1, 'leader'), after(0, 3), after(5, 3)]).not.toContain(false);
+  expect([after(20, 1, 'leader'), after(0, 3), after(5, 3)]).not.toContain(false);
 });
 
 it('TRICKLE-1, TRICKLE-2: who has given up alone follows again, and needs no rest', () => {

@@ -5,10 +5,9 @@ export { nodeCpuYield } from './cpu-yield.js';
 export { msgpackCodec } from './codec/msgpack.js';
 export { codecDefaults, resolveCodecOptions, type CodecOptions } from './codec/options.js';
 export { RuntimeError, textOf, type RuntimeErrorCode } from './errors.js';
-export { struct } from './layout.js';
-export type { Field, FieldKind, Struct } from './layout.js';
-export { nodeRuntime } from './node-runtime.js';
-export type { NodeRuntime, NodeRuntimeOptions } from './node-runtime.js';
+export { struct, type Field, type FieldKind, type Struct } from './layout.js';
+export { nodeRuntime, type NodeRuntime, type NodeRuntimeOptions } from './node-runtime.js';
+export { POLL_MS, Poller } from './poller.js';
 export { seededRandom } from './random.js';
 export { memoryStorage } from './storage/memory-storage.js';
 export { cacheDefaults, nodeCache, resolveCacheOptions } from './storage/node-cache.js';
@@ -29,6 +28,7 @@ export {
 export type {
   SecuredTransportOptions, SocketTransportOptions, TransportLimits,
 } from './transport/options.js';
+export { pollingTransport } from './transport/polling.js';
 export { mutualTls, sharedSecret } from './transport/security.js';
 export type { MutualTlsOptions, Security } from './transport/security.js';
 export { tcpTransport, unixTransport } from './transport/stream.js';

@@ -2,6 +2,7 @@
  * The control thread (ACTORS-T1): watches the workers (workers.ts has their threads), interprets
  * supervisors, passes events to the main thread. It runs no user code.
  */
+import type { Poller } from '@ganglion/runtime';
 import type { Clock, Random, Threads, Timers } from '@ganglion/runtime/contract';
 import { generationOfId, indexOfId } from '../actor-id.js';
 import { epochOf, setEpoch } from '../epoch.js';
@@ -11,7 +12,6 @@ import { freshSignals } from '../notices.js';
 import {
   CONTROL_THREAD, EXITS, FIRST_WORKER_THREAD, Phase, reasonOf, Report, Signal,
 } from '../phases.js';
-import type { Poller } from '../poller.js';
 import type {
   ControlData,
   FromControl,

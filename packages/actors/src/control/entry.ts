@@ -1,12 +1,11 @@
 /** The control thread's module: wires the thread and runs it. */
 import {
-  nodeClock, nodeCpuYield, nodeThreads, nodeTimers, ownThread, seededRandom,
+  nodeClock, nodeCpuYield, nodeThreads, nodeTimers, ownThread, Poller, seededRandom,
 } from '@ganglion/runtime';
 import { clusters } from '../cluster.js';
 import { textOf } from '../errors.js';
 import { SystemMemory } from '../memory.js';
 import { CONTROL_THREAD } from '../phases.js';
-import { Poller } from '../poller.js';
 import type { ControlData, FromControl, ToControl } from '../protocol.js';
 import type { ClusterPlace } from '../remote/exchange.js';
 import { postReports } from '../remote/known-nodes.js';

@@ -3,7 +3,7 @@
  * live, a turn after each step, and polls before it sleeps (poller.ts).
  */
 import { setImmediate } from 'node:timers';
-import type { Poller } from '../poller.js';
+import type { Poller } from '@ganglion/runtime';
 import type { Sleeper } from '../sleeper.js';
 
 /** What the loop drives. */

@@ -5,7 +5,7 @@
  * CORK-1: mail is held back only after a waiter was called, only while more comes within the
  *   poller's patience, and for at most ROUNDS_MAX rounds.
  */
-import type { Poller } from '../poller.js';
+import type { Poller } from '@ganglion/runtime';
 
 /** With full mailboxes of the default size, about 3,000 messages and half a millisecond. */
 export const ROUNDS_MAX = 12;

@@ -1,6 +1,6 @@
+import type { Poller } from '@ganglion/runtime';
 import type { ClusterSeat, Neighbour } from '../contract/cluster.js';
 import type { SystemEvent } from '../contract/system.js';
-import type { Poller } from '../poller.js';
 import type { ActorThread } from '../thread.js';
 import type { Placement } from '../worker-threads.js';
 import type { Attachments } from './attachments.js';

@@ -4,7 +4,7 @@
  * STALL-1: a worker that takes mail empties its mailbox in less time than a turn of libuv takes. So
  *   a look that found room is followed by up to LOOKS_MAX more, within the poller's patience.
  */
-import type { Poller } from '../poller.js';
+import type { Poller } from '@ganglion/runtime';
 
 /** Dozes that follow each other, before looks take their time (looks.ts). */
 const DOZES_MAX = 50;

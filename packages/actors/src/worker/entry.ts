@@ -1,13 +1,12 @@
 /** A scheduler worker's module: wires the thread and runs it. */
 import { setImmediate } from 'node:timers';
 import {
-  nodeClock, nodeCpuYield, nodeThreads, nodeTimers, ownThread, seededRandom,
+  nodeClock, nodeCpuYield, nodeThreads, nodeTimers, ownThread, Poller, seededRandom,
 } from '@ganglion/runtime';
 import { textOf } from '../errors.js';
 import { GuardedQueue } from '../guarded-queue.js';
 import { SystemMemory } from '../memory.js';
 import { pinnings } from '../pinning.js';
-import { Poller } from '../poller.js';
 import type { FromWorker, ToWorker, WorkerData } from '../protocol.js';
 import { settleInDoubt } from '../reply.js';
 import { schedulerComponents, schedulers } from '../scheduler.js';

@@ -1,10 +1,10 @@
 /** How an idle loop waits. Each look at its clock takes a microsecond. */
+import { Poller } from '@ganglion/runtime';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { afterEach, expect, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import { BulkTraffic } from '../bulk-traffic.js';
 import { ThreadBlock } from '../layouts.js';
-import { Poller } from '../poller.js';
 import { steppedSystem } from '../testing/index.js';
 import type { ActorThread } from '../thread.js';
 import { WorkerLoop } from './loop.js';

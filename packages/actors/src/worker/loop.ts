@@ -11,10 +11,10 @@
  *   takes cache lines from the sender, which costs that more than a message does.
  */
 import { setImmediate } from 'node:timers';
+import { POLL_MS } from '@ganglion/runtime';
+import type { Poller } from '@ganglion/runtime';
 import { BulkTraffic } from '../bulk-traffic.js';
 import { ThreadBlock } from '../layouts.js';
-import { POLL_MS } from '../poller.js';
-import type { Poller } from '../poller.js';
 import { PrivateBlock } from '../private-block.js';
 import type { ActorThread } from '../thread.js';
 import { Sleeper } from '../sleeper.js';

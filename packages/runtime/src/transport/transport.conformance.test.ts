@@ -11,6 +11,7 @@ import type { ByteAccess, TransportSubject } from '../testing/transport-scene.js
 import { transportConformance } from '../testing/transport.js';
 import { memoryNetwork, memoryTransport } from './memory.js';
 import type { TransportLimits } from './options.js';
+import { pollingTransport } from './polling.js';
 import { mutualTls, sharedSecret } from './security.js';
 import type { Security } from './security.js';
 import { tcpTransport, unixTransport } from './stream.js';
@@ -80,6 +81,10 @@ const subjects: readonly [string, TransportSubject][] = [
     malformedAddress: 'unix:relative',
     bytes: byteAccess('stream'),
   }],
+  ['pollingTransport(tcpTransport())', network(
+    (limits) => pollingTransport(tcpTransport(limits)),
+    'tcp://127.0.0.1:0', 'tcp://127.0.0.1', byteAccess('stream'),
+  )],
   ...Object.entries(securities).flatMap(secured),
 ];
 

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../child/free-ports.js';
+import type { Setup } from './workload.js';
 
 const IDS = ['a', 'b', 'c'];
 const ELECTION_LIMIT_MS = 20_000;
@@ -21,22 +22,22 @@ export interface MemberReport {
 
 /** See the file's header. */
 export class Group {
-  readonly #quickSyncMs: number;
+  readonly #setup: Setup;
   readonly #folder: string;
   readonly #addresses: Readonly<Record<string, string>>;
   readonly #doors: ReadonlyMap<string, string>;
   readonly #running = new Map<string, ChildProcess>();
 
-  private constructor(folder: string, addresses: readonly string[], quickSyncMs: number) {
-    this.#quickSyncMs = quickSyncMs;
+  private constructor(folder: string, addresses: readonly string[], setup: Setup) {
+    this.#setup = setup;
     this.#folder = folder;
     this.#addresses = Object.fromEntries(IDS.map((id, at) => [id, addresses[at] ?? '']));
     this.#doors = new Map(IDS.map((id, at) => [id, addresses[IDS.length + at] ?? '']));
   }
 
-  static async start(folder: string, quickSyncMs = 0): Promise<Group> {
+  static async start(folder: string, setup: Setup = 'default'): Promise<Group> {
     const ports = await freePorts(2 * IDS.length);
-    const group = new Group(folder, ports.map((port) => `tcp://127.0.0.1:${port}`), quickSyncMs);
+    const group = new Group(folder, ports.map((port) => `tcp://127.0.0.1:${port}`), setup);
     await Promise.all(IDS.map((id) => group.startMember(id)));
     return group;
   }
@@ -52,8 +53,7 @@ export class Group {
 
   async startMember(id: string): Promise<void> {
     const args = [
-      id, join(this.#folder, id), JSON.stringify(this.#addresses), this.doorOf(id),
-      String(this.#quickSyncMs),
+      id, join(this.#folder, id), JSON.stringify(this.#addresses), this.doorOf(id), this.#setup,
     ];
     const member = fork(MEMBER, args, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
     this.#running.set(id, member);

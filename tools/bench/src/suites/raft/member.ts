@@ -4,27 +4,30 @@
  * its ticket, the first four bytes, goes back; those of one turn go in one frame.
  *
  * Arguments: id, folder, as JSON the addresses of all members, that of this one's door, and the
- * storage's `quickSyncMs`.
+ * `Setup`.
  */
 import { raft } from '@ganglion/distribution';
-import { nodeRuntime, nodeStorage, tcpTransport } from '@ganglion/runtime';
+import { nodeRuntime, nodeStorage, pollingTransport, tcpTransport } from '@ganglion/runtime';
 import type { Connection } from '@ganglion/runtime/contract';
 import type { MemberReport } from './group.js';
 import { countSyncs } from './sync-count.js';
 import { COMMAND_BYTES, ELECTION, TICKET_BYTES } from './workload.js';
 
-const [id = '', root = '', membersText = '{}', door = '', quick] = process.argv.slice(2);
+const QUICK_SYNC_MS = 5;
+
+const [id = '', root = '', membersText = '{}', door = '', setup] = process.argv.slice(2);
+const isDedicated = setup === 'dedicated';
 const addresses = new Map(Object.entries(JSON.parse(membersText) as Record<string, string>));
 
 const syncs = await countSyncs();
 const { clock, timers, random } = nodeRuntime();
-const transport = tcpTransport();
+const transport = isDedicated ? pollingTransport(tcpTransport()) : tcpTransport();
 const consensus = await raft({
   id,
   address: addresses.get(id) ?? '',
   addressOf: (other) => addresses.get(other),
   founders: [...addresses.keys()],
-  storage: nodeStorage({ root, quickSyncMs: Number(quick) }),
+  storage: nodeStorage({ root, quickSyncMs: isDedicated ? QUICK_SYNC_MS : 0 }),
   transport, clock, timers, random,
   tickMs: ELECTION.tickMs,
 });

@@ -1,18 +1,19 @@
 /**
  * A client process of a group of three: keeps so many commands in flight at its leader.
  * Arguments: folder, commands of a sample, commands in flight, milliseconds of warm-up at least,
- * the members' `quickSyncMs`.
+ * the members' `Setup`.
  */
 import { serveSamples } from '../../child/serve-samples.js';
 import { startStopwatch } from '../../child/stopwatch.js';
 import { Client } from './client.js';
 import { Group } from './group.js';
 
-const [folder = '', countText, inFlightText, warmUpText, quickText] = process.argv.slice(2);
+const [folder = '', countText, inFlightText, warmUpText, setupText] = process.argv.slice(2);
 const count = Number(countText);
 const inFlight = Number(inFlightText);
+const setup = setupText === 'dedicated' ? setupText : 'default';
 
-const group = await Group.start(folder, Number(quickText));
+const group = await Group.start(folder, setup);
 const client = await Client.connect(group.doorOf(await group.leader()));
 
 async function run(): Promise<number> {
@@ -33,7 +34,7 @@ do await run(); while (performance.now() < warmAtMs);
 let syncsBefore = await group.syncs();
 
 await serveSamples({
-  note: `Node ${process.version}, 3 members, tcp transport, quickSyncMs ${quickText}`,
+  note: `Node ${process.version}, 3 ${setup} members, tcp transport`,
   run: async () => {
     const stopwatch = startStopwatch();
     const committed = await run();

@@ -7,14 +7,13 @@ import { PEERS } from '../../harness/compiled.js';
 import { startFastest } from '../../harness/fastest.js';
 import { startLineChild } from '../../harness/line-child.js';
 import { startOnDisk } from './disk-folder.js';
+import type { Setup } from './workload.js';
 
 const LIMIT_MS = 60_000;
 const SMALL_COMMANDS = 100;
 /** Both sides work for so long before the first sample; Node compiles as it goes. */
 const WARM_UP_MS = 5_000;
-/** Members are processes that do nothing else, which is what this option of storage is for. */
-const QUICK_SYNC_MS = 5;
-/** The peer that is the same group without it. */
+/** The peer that is our group with the `Setup` of that name. */
 const DEFAULTS = 'ganglion-default';
 
 const time: Metric = {
@@ -35,7 +34,7 @@ function onNode(name: string, program: string, args: readonly (string | number)[
   }));
 }
 
-function ganglion(program: string, ...args: readonly number[]): Start {
+function ganglion(program: string, ...args: readonly (string | number)[]): Start {
   return onNode('ganglion', fileURLToPath(new URL(program, import.meta.url)), args);
 }
 
@@ -53,13 +52,13 @@ function propose(inFlight: number, commands: number): BenchCase {
       const intended = size === 'small' ? SMALL_COMMANDS : commands;
       const warmUpMs = size === 'small' ? 0 : WARM_UP_MS;
       const metrics = [throughput('commands/s')];
-      const ours = (subject: string, quickSyncMs: number): Contestant => ({
+      const ours = (subject: string, setup: Setup): Contestant => ({
         subject,
         metrics,
-        start: ganglion('./propose-child.js', intended, inFlight, warmUpMs, quickSyncMs),
+        start: ganglion('./propose-child.js', intended, inFlight, warmUpMs, setup),
       });
-      const contestants = [ours('ganglion', QUICK_SYNC_MS)];
-      if (peers.includes(DEFAULTS)) contestants.push(ours(DEFAULTS, 0));
+      const contestants = [ours('ganglion', 'dedicated')];
+      if (peers.includes(DEFAULTS)) contestants.push(ours(DEFAULTS, 'default'));
       if (peers.includes('etcd')) {
         const candidates = ['leader', 'all'].map((way) => ({
           setting: `clients of ${way}`,

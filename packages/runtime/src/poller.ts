@@ -8,7 +8,7 @@
  *   shorten. A slow yield long after the last pause begins anew.
  * POLLER-3: a pause for want of work ends when DENSE_WAITS sleeps in a row would have been hits.
  */
-import type { Clock } from '@ganglion/runtime/contract';
+import type { Clock } from './contract.js';
 
 /** More than a round trip between nodes whose threads sleep, or polling would never set in. */
 export const POLL_MS = 0.7;

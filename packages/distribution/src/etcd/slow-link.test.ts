@@ -128,6 +128,16 @@ it.each([1_300, 3_000])('UPLOAD-1: so they do after an outage, %i ms away', asyn
   expect([counts.includes(1), counts.at(-2), settled.length]).toEqual([true, 100, 1_000]);
 });
 
+it('UPLOAD-1: on a link that stays slow, batches settle at a size that arrives', async () => {
+  const { attempts, settled, propose, run } = behind(15);
+  propose(4_000, 1_000);
+  await run(100_000);
+  const before = attempts.length;
+  await run(100_000);
+  expect(new Set(attempts.slice(before).map(({ count }) => count)).size).toBe(1);
+  expect(settled.length).toBeGreaterThan(2_500);
+});
+
 it.each([0, 1])('CONSENSUS-1: the larger attempt arrives after %i smaller', async (smaller) => {
   const { view, attempts, settled, propose, run } = behind(150);
   propose(100, 10_000);

@@ -74,14 +74,15 @@ it('TURNS-3: a node wants twice what its last transaction took, if that can be h
   expect(wishes).toEqual([TURN_MS, 2_800, 10_000, TURN_MS, 2_800, TURN_MS]);
 });
 
-it('TURNS-3: and twice a turn that it has lost, but not the longest again and again', () => {
+it('TURNS-3: and twice a turn that it has lost, but the longest only twice in a row', () => {
   const { turns } = line();
   turns.written(true, 20);
-  const wishes = Array.from({ length: 6 }, (_, place) => {
+  const wishes = Array.from({ length: 13 }, (_, place) => {
     const { wantedMs } = turns;
     turns.queued(place + 1);
     turns.written(true, 20);
     return wantedMs;
   });
-  expect(wishes).toEqual([1_000, 2_000, 4_000, 8_000, 10_000, 1_000]);
+  const cycle = [1_000, 2_000, 4_000, 8_000, 10_000, 10_000];
+  expect(wishes).toEqual([...cycle, ...cycle, 1_000]);
 });

@@ -6,8 +6,8 @@
  *   and its transaction takes it out.
  * TURNS-2: one that is first for the time of its turn is passed over: it may be gone.
  * TURNS-3: a turn lasts TURN_MS, or up to a bound what its node wants: twice what its last
- *   transaction took, or twice a turn that it has lost. Where even the longest would be in vain,
- *   the others are not held up for it.
+ *   transaction took, or twice a turn that it has lost. The longest is tried twice: one may be lost
+ *   to a transaction that began before it. If it is in vain, the others are not held up for it.
  * TURNS-4: all that are before a node share that bound. After it each has TURN_MS.
  */
 import type { Clock } from '@ganglion/runtime/contract';
@@ -26,6 +26,7 @@ export class Turns {
   #place: number | undefined;
   #hasLost = false;
   #wantedMs = TURN_MS;
+  #isSecondTry = false;
   #awaited = { place: 0, untilMs: 0 };
   #passed = 0;
   /** See TURNS-4; undefined until the next transaction has to wait. */
@@ -61,7 +62,9 @@ export class Turns {
    */
   written(hasLost: boolean, tookMs = 0): void {
     const hasLostTurn = hasLost && this.#place !== undefined;
-    const neededMs = Math.max(tookMs, hasLostTurn ? this.#wantedMs : 0);
+    this.#isSecondTry = hasLostTurn && this.#wantedMs === this.#turnMsMax && !this.#isSecondTry;
+    const lostMs = this.#isSecondTry ? this.#wantedMs / 2 : this.#wantedMs;
+    const neededMs = Math.max(tookMs, hasLostTurn ? lostMs : 0);
     this.#wantedMs = neededMs < this.#turnMsMax ? this.#bounded(Math.ceil(2 * neededMs)) : TURN_MS;
     this.#place = undefined;
     this.#hasLost = hasLost;

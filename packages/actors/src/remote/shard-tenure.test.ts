@@ -258,6 +258,20 @@ test('SHARD-7: only the keys that the slow node has used wait for it', async () 
   expect(await scene.soon(scene.epochOf(IDLE, c))).toBe(undefined);
 });
 
+test('SHARD-7: beside stragglers, a slow user of ended actors closes no shard', async () => {
+  await withStraggler();
+  await scene.nodeOf(IDLE);
+  scene.rooms.of(IDLE).tell.quit();
+  await scene.pass();
+  delayWay('a', 'c');
+  await scene.join('d', 100);
+  const d = scene.nodes.system('d');
+  expect(await scene.soon(scene.epochOf(IDLE, d))).toBeGreaterThan(0);
+  scene.openGate();
+  await scene.pass(12_000);
+  expect([await scene.nodeOf(IDLE), await scene.nodeOf(BUSY)]).toEqual([4, 4]);
+});
+
 test('SHARD-3: a move waits for a slow node that was not the first to use a key', async () => {
   scene = new Scene();
   await scene.join('b');

@@ -161,10 +161,15 @@ export class ShardTenure {
     return this.#state === 'waiting' || this.#state === 'shared';
   }
 
-  /** While the second lease is another's, one busy actor would keep the whole shard closed. */
+  /**
+   * While the second lease is another's, one busy actor would keep the whole shard closed. So would
+   * a slow user, also of actors that have ended; a node that leaves risks that.
+   */
   get #mustStay(): boolean {
-    const hasTime = this.#isPatient || this.#shard.deadlineMs() === Infinity;
-    return this.#state === 'shared' && hasTime && this.#actors.sweep() > 0;
+    if (this.#state !== 'shared') return false;
+    const isLeaving = this.#shard.deadlineMs() !== Infinity;
+    if (isLeaving) return this.#isPatient && this.#actors.sweep() > 0;
+    return this.#users.size > 0 || this.#actors.sweep() > 0;
   }
 
   /** The stragglers' lease, held; undefined if the tenure or the system ends before. */

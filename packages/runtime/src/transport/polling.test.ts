@@ -1,9 +1,13 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Connection, ConnectionHandler, Transport } from '../contract.js';
+import { Poller } from '../poller.js';
 import { polledBy, pollingTransport } from './polling.js';
+
+declare const WebAssembly: { Memory: new () => object };
 
 const FRAME = new Uint8Array(1);
 const PASSES = 10;
+const DEAF: ConnectionHandler = { onFrame: () => undefined, onClose: () => undefined };
 
 /** A transport without connections, which gives out the handlers that it was given. */
 function bare(): { readonly transport: Transport; readonly handlers: ConnectionHandler[] } {
@@ -29,7 +33,7 @@ async function scene(looks: number): Promise<{ ends: ConnectionHandler[]; seen: 
   const wait = (): boolean => seen.push('look') > 0 && (left -= 1) > 0;
   const { transport, handlers } = bare();
   const polled = polledBy({ wait, found }, transport);
-  const handler = { onFrame: () => void seen.push('frame'), onClose: () => undefined };
+  const handler = { ...DEAF, onFrame: () => void seen.push('frame') };
   await polled.listen('', () => handler);
   await polled.connect('', handler);
   return { ends: handlers, seen };
@@ -37,10 +41,6 @@ async function scene(looks: number): Promise<{ ends: ConnectionHandler[]; seen: 
 
 async function pass(times: number): Promise<void> {
   for (let each = 0; each < times; each += 1) await new Promise((go) => setImmediate(go));
-}
-
-function immediates(): number {
-  return process.getActiveResourcesInfo().filter((name) => name === 'Immediate').length;
 }
 
 test('POLLING-1: nothing is looked for before a frame has come', async () => {
@@ -69,12 +69,33 @@ test('POLLING-1: a pass has one look, however many frames come, and they prolong
   expect(seen.join(' ')).toBe('frame frame look look frame look look look');
 });
 
+test('the memory that a handler gives for a frame reaches the transport', async () => {
+  const { transport, handlers } = bare();
+  const polled = polledBy({ wait: () => false, found: () => undefined }, transport);
+  await polled.connect('', { ...DEAF, allocate: (length) => new Uint8Array(length) });
+  await polled.connect('', DEAF);
+  expect(handlers.map((handler) => handler.allocate?.(3)?.length)).toEqual([3, undefined]);
+});
+
+test('pollingTransport needs one memory of WebAssembly, and does nothing without', () => {
+  const { transport } = bare();
+  const made = vi.spyOn(WebAssembly, 'Memory').mockImplementationOnce(function refuse() {
+    throw new RangeError('no addresses');
+  });
+  onTestFinished(() => made.mockRestore());
+  const arePlain = [1, 2, 3].map(() => pollingTransport(transport) === transport);
+  expect([arePlain, made.mock.calls.length]).toEqual([[true, false, false], 2]);
+});
+
 test('pollingTransport keeps its thread awake after a frame, and then lets it sleep', async () => {
   const { transport, handlers } = bare();
-  const handler = { onFrame: () => undefined, onClose: () => undefined };
-  await pollingTransport(transport).connect('', handler);
-  const before = immediates();
-  handlers[0]?.onFrame(FRAME);
-  expect(immediates()).toBe(before + 1);
-  await expect.poll(immediates).toBe(0);
+  const wait = vi.spyOn(Poller.prototype, 'wait');
+  onTestFinished(() => wait.mockRestore());
+  await pollingTransport(transport).connect('', DEAF);
+  // On a busy machine a wait may end with its first yield.
+  await expect.poll(() => {
+    handlers[0]?.onFrame(FRAME);
+    return wait.mock.results.some(({ value }) => value === true);
+  }).toBe(true);
+  await expect.poll(() => wait.mock.results.at(-1)?.value).toBe(false);
 });

@@ -10,6 +10,9 @@ import type { ConnectionHandler, Transport } from '../contract.js';
 import { nodeCpuYield } from '../cpu-yield.js';
 import { Poller } from '../poller.js';
 
+/** One for the thread, since each reserves 10 GiB of addresses. */
+let yieldCpu: (() => void) | undefined;
+
 /** See the file's header. */
 export function polledBy(poller: Pick<Poller, 'wait' | 'found'>, transport: Transport): Transport {
   let isLooking = false;
@@ -38,13 +41,16 @@ export function polledBy(poller: Pick<Poller, 'wait' | 'found'>, transport: Tran
 }
 
 /**
- * The same transport, but while frames come less than `POLL_MS` apart the thread does not sleep: it
- * takes all the time of one CPU that nobody else wants. This is for a process that does little
- * else, as a member of a Raft group; the threads of a node poll without it. Where Node permits no
- * WASI, it is the given transport.
+ * The same transport, but after a frame the thread looks for the next for up to `POLL_MS` before it
+ * sleeps, with the pauses of a `Poller`. In dense traffic it takes all the time of one CPU that
+ * nobody else wants. This is for a process that does little else, as a member of a Raft group; the
+ * threads of a node poll without it.
+ *
+ * The first call of a thread reserves 10 GiB of addresses, and no memory (`nodeCpuYield`). Where
+ * these or WASI cannot be had, the result is the given transport.
  */
 export function pollingTransport(transport: Transport): Transport {
-  const yieldCpu = nodeCpuYield();
+  yieldCpu ??= nodeCpuYield();
   if (yieldCpu === undefined) return transport;
   return polledBy(new Poller(nodeClock(), yieldCpu), transport);
 }

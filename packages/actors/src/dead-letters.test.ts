@@ -29,6 +29,17 @@ const Source = actor(import.meta.url, 'Source', {
   receive: { send: (self) => self.state.sink?.tell.add({ n: 1 }) },
 });
 
+const Quitter = actor(import.meta.url, 'Quitter', {
+  state: {},
+  messages: { last: reply(u32) },
+  receive: {
+    last: (_self, message) => {
+      message.reply(7);
+      throw new Error('failed after its answer');
+    },
+  },
+});
+
 describe('ACTORS-W4: what was taken and not handled', () => {
   test('is counted by cause, tells and asks', async () => {
     const system = steppedSystem({ behaviours: [Sink], workers: 2 });
@@ -81,6 +92,16 @@ describe('ACTORS-W4: what was taken and not handled', () => {
       { ...letter, receiver, sender: undefined },
       { ...letter, receiver, sender: `Source#${source.id.index}` },
     ]);
+  });
+
+  test('LETTERS-3: is not told of if it is an ask, answered or not', async () => {
+    const system = steppedSystem({ behaviours: [Quitter], workers: 1 });
+    const quitter = system.spawn(0, Quitter, {});
+    const answers = [1, 2].map(() =>
+      quitter.ask.last().catch(({ code }: { code: string }) => code));
+    await system.settle();
+    expect(await Promise.all(answers)).toEqual([7, 'ACTORS_EXITED']);
+    expect(system.events.filter(({ kind }) => kind === 'deadLetter')).toEqual([]);
   });
 });
 

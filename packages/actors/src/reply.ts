@@ -208,7 +208,8 @@ export function refuseRequest(
     return;
   }
   if (returnLetter(thread, slot, cause)) return;
-  const isAsk = thread.words[thread.payloadWord(slot) - INLINE_WORD + ASK_THREAD] !== 0;
+  // Not by its asker, who is struck out once it has its answer.
+  const isAsk = thread.words[thread.payloadWord(slot) - INLINE_WORD + REPLY_SLOT] !== 0;
   if (!isAsk) thread.letters.tell(cause, () => addressOf(thread, slot));
   endAsk(thread, slot, code, text);
   if (thread.letters.end(slot, cause)) thread.finish(slot);

@@ -198,6 +198,23 @@ test('a model can be any object: a queue gives each job once, in order', () => {
 });
 
 describe('limits', () => {
+  test('a write that was called first and returned last does not use up the steps', () => {
+    const history = Array.from({ length: 30 }, (_, n) => ({
+      client: `writer ${n}`,
+      input: { kind: 'write', value: n },
+      calledAt: n,
+      outcome: { kind: 'returned', at: n === 0 ? 50 : 40, output: undefined },
+    } as const));
+    const last = {
+      client: 'reader', input: { kind: 'read' }, calledAt: 60,
+      outcome: { kind: 'returned', at: 61, output: 0 },
+    } as const;
+    const verdict = checkLinearizable(registerModel<number>(), [...history, last], {
+      stepsMax: 10_000,
+    });
+    expect(verdict.linearizable && verdict.order.slice(-2)).toEqual([history[0], last]);
+  });
+
   test('a check that runs out of steps is undecided', () => {
     const history = [
       done('a', 0, 1, write(1)), done('b', 2, 3, write(2)), done('b', 4, 5, read, 2),

@@ -8,13 +8,14 @@ import { inspect } from 'node:util';
 import { refuseUnknownKeys, requireInteger } from '../options.js';
 import type { Operation } from './history.js';
 import { linearize } from './linearization.js';
-import type { Linearization } from './linearization.js';
+import type { Linearization, Preference } from './linearization.js';
 import type { Model } from './model.js';
 
 /** How far a check goes. */
 export interface LinearizabilityOptions {
   /**
-   * Steps before the check gives up: of the model, and comparisons with orders tried before.
+   * Steps before a search gives up: of the model, and comparisons with orders tried before. Then
+   * a second has as many, which guesses otherwise: one bad guess early on can cost them all.
    * @default 1000000
    */
   readonly stepsMax?: number;
@@ -131,24 +132,16 @@ function merge<Input, Output>(
   return placed.toSorted((a, b) => a.at - b.at).map(({ operation }) => operation);
 }
 
-/**
- * Checks a history, given in any order. Failed operations took no effect and are left out.
- * @throws AssertionError for a time that is not finite, or a return before its call.
- * @throws DistributionError DISTRIBUTION_OPTION_INVALID
- */
-export function checkLinearizable<State, Input, Output>(
+function search<State, Input, Output>(
   model: Model<State, Input, Output>,
   history: readonly Operation<Input, Output>[],
-  options: LinearizabilityOptions = {},
+  stepsMax: number,
+  preference: Preference,
 ): LinearizabilityVerdict<Input, Output> {
-  refuseUnknownKeys('checkLinearizable', options, Object.keys(linearizabilityDefaults));
-  const { stepsMax } = { ...linearizabilityDefaults, ...options };
-  requireInteger('stepsMax', stepsMax, { min: 1, max: 2 ** 30 });
-  history.forEach(requireTimes);
   const orders: (readonly Operation<Input, Output>[])[] = [];
   let stepsLeft = stepsMax;
   for (const operations of partsOf(model, history)) {
-    const found = linearize(model, operations, stepsLeft);
+    const found = linearize(model, operations, stepsLeft, preference);
     const { order, steps } = found;
     if (found.end === 'undecided') {
       const account = `undecided after ${stepsMax} steps, with ${order.length} of `
@@ -163,4 +156,22 @@ export function checkLinearizable<State, Input, Output>(
     stepsLeft -= steps;
   }
   return { linearizable: true, order: merge(orders) };
+}
+
+/**
+ * Checks a history, given in any order. Failed operations took no effect and are left out.
+ * @throws AssertionError for a time that is not finite, or a return before its call.
+ * @throws DistributionError DISTRIBUTION_OPTION_INVALID
+ */
+export function checkLinearizable<State, Input, Output>(
+  model: Model<State, Input, Output>,
+  history: readonly Operation<Input, Output>[],
+  options: LinearizabilityOptions = {},
+): LinearizabilityVerdict<Input, Output> {
+  refuseUnknownKeys('checkLinearizable', options, Object.keys(linearizabilityDefaults));
+  const { stepsMax } = { ...linearizabilityDefaults, ...options };
+  requireInteger('stepsMax', stepsMax, { min: 1, max: 2 ** 30 });
+  history.forEach(requireTimes);
+  const verdict = search(model, history, stepsMax, 'call');
+  return verdict.linearizable === undefined ? search(model, history, stepsMax, 'return') : verdict;
 }

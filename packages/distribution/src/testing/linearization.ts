@@ -14,6 +14,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Operation } from './history.js';
 import type { Model } from './model.js';
 
+/** Of operations that may come next, which is tried first: the earliest by call, or by return. */
+export type Preference = 'call' | 'return';
+
 /** How a search ended. */
 export interface Linearization<State, Input, Output> {
   /** `stuck`: no order has every returned operation. `undecided`: the steps ran out. */
@@ -81,12 +84,16 @@ class Search<State, Input, Output> {
   readonly #remaining: Remaining;
   /** By key of the state, then by returned operations: the unknown ones that were with them. */
   readonly #tried = new Map<unknown, Map<string, (readonly number[])[]>>();
+  readonly #preference: Preference;
   #steps = 0;
 
   constructor(
-    model: Model<State, Input, Output>, operations: readonly Operation<Input, Output>[],
+    model: Model<State, Input, Output>,
+    operations: readonly Operation<Input, Output>[],
+    preference: Preference,
   ) {
     this.#model = model;
+    this.#preference = preference;
     this.#operations = operations.toSorted((a, b) => a.calledAt - b.calledAt);
     this.#remaining = new Remaining(operations.length);
   }
@@ -133,14 +140,22 @@ class Search<State, Input, Output> {
         unknown.push(index);
       }
     }
+    const preferred = this.#preference === 'call'
+      ? returned
+      : returned.toSorted((a, b) => this.#returnedAt(a) - this.#returnedAt(b));
     // Most unknown operations are not needed: they are tried last.
-    const fitting = [...returned, ...unknown]
+    const fitting = [...preferred, ...unknown]
       .map((index) => this.#extend(prefix, index))
       .filter((next) => next !== undefined);
     const idle = fitting.find(({ last }) => this.#isIdle(last));
     return (idle === undefined ? fitting : [idle])
       .filter((next) => this.#isNew(next, returned))
       .toReversed();
+  }
+
+  #returnedAt(index: number): number {
+    const { outcome } = this.#operation(index);
+    return outcome.kind === 'returned' ? outcome.at : Infinity;
   }
 
   #isIdle(index: number): boolean {
@@ -209,6 +224,7 @@ export function linearize<State, Input, Output>(
   model: Model<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],
   stepsMax: number,
+  preference: Preference,
 ): Linearization<State, Input, Output> {
-  return new Search(model, operations).run(stepsMax);
+  return new Search(model, operations, preference).run(stepsMax);
 }

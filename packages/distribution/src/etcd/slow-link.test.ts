@@ -118,24 +118,25 @@ it('UPLOAD-1: batches grow again when the link has recovered', async () => {
   expect(attempts.map(({ count }) => count)).toEqual([100, 25, 50, 100, 100]);
 });
 
-it.each([1_300, 3_000])('UPLOAD-1: so they do after an outage, %i ms away', async (roundTripMs) => {
-  const { link, attempts, settled, propose, run } = behind(0);
+it.each([1_300, 3_000])('UPLOAD-1: so they do after an outage, now %i ms away', async (ms) => {
+  const { link, attempts, settled, propose, run } = behind(Infinity);
+  propose(1, 10);
+  await run(RETRY_MS);
+  link.bytesPerMs = 0;
   propose(1_000, 10_000);
   await run(5 * REQUEST_MS);
-  Object.assign(link, { roundTripMs, bytesPerMs: Infinity });
-  await run(40 * roundTripMs);
-  const counts = attempts.map(({ count }) => count);
-  expect([counts.includes(1), counts.at(-2), settled.length]).toEqual([true, 100, 1_000]);
+  Object.assign(link, { roundTripMs: ms, bytesPerMs: Infinity });
+  await run(40 * ms);
+  const counts = attempts.slice(1).map(({ count }) => count);
+  expect([counts.includes(1), counts.at(-2), settled.length]).toEqual([true, 100, 1_001]);
 });
 
-it('UPLOAD-1: on a link that stays slow, batches settle at a size that arrives', async () => {
-  const { attempts, settled, propose, run } = behind(15);
+it.each([5, 15])('UPLOAD-1: at a steady %i kB/s, little is sent in vain', async (rate) => {
+  const { link, settled, propose, run } = behind(rate);
+  link.roundTripMs = 10;
   propose(4_000, 1_000);
-  await run(100_000);
-  const before = attempts.length;
-  await run(100_000);
-  expect(new Set(attempts.slice(before).map(({ count }) => count)).size).toBe(1);
-  expect(settled.length).toBeGreaterThan(2_500);
+  await run(200_000);
+  expect(settled.length).toBeGreaterThan(0.8 * rate * 200);
 });
 
 it.each([0, 1])('CONSENSUS-1: the larger attempt arrives after %i smaller', async (smaller) => {

@@ -3,7 +3,8 @@
  * may lie in buffers on the way, so only the time of earlier attempts tells of a slow link.
  *
  * UPLOAD-1: after a slow attempt in vain a batch has a quarter of its bytes, and twice as many
- *   again after each answer that is quick, but for the time of the distance.
+ *   again after each quick answer. Slow ones may be those of a far etcd, which only a larger batch
+ *   can tell: after ANSWERS_TO_GROW without a slow attempt in vain, they count as quick.
  * UPLOAD-2: a command that is larger than a batch has twice the time that the last attempt took, up
  *   to a bound. Meanwhile small calls find out whether etcd is silent (GATEWAY-2).
  */
@@ -12,6 +13,10 @@
 const BYTES_MIN = 4_096;
 /** Times `requestMs`: with the defaults, 80 s for the largest command, which is 18 kB/s. */
 const STRETCH_MAX = 16;
+/** A link that stays slow loses one attempt for so many. */
+const ANSWERS_TO_GROW = 16;
+/** Of the time that is slow: twice the bytes then arrive with time to spare. */
+const QUICK_SHARE = 0.8;
 
 export interface UploadsOptions {
   readonly bytesMax: number;
@@ -32,8 +37,8 @@ export class Uploads {
   readonly #options: UploadsOptions;
   #bytesMax: number;
   #tookMs = 0;
-  /** Of the last small transaction, or a quicker one since. */
-  #distanceMs = Infinity;
+  /** Since the batch was last made smaller. */
+  #answers = 0;
 
   constructor(options: UploadsOptions) {
     this.#options = options;
@@ -56,13 +61,12 @@ export class Uploads {
     const slowMs = Math.min(requestMs, turnMsMax) / 2;
     // An endpoint that is down says nothing of the link to the others.
     this.#tookMs = end === 'lost' ? Math.max(this.#tookMs, tookMs) : tookMs;
-    if (end !== 'lost')
-      this.#distanceMs = bytes <= BYTES_MIN ? tookMs : Math.min(this.#distanceMs, tookMs);
-    // Twice the bytes then take half of the time that the distance leaves.
-    const quickMs = this.#distanceMs + Math.max(0, 2 * slowMs - this.#distanceMs) / 4;
+    if (end === 'answered') this.#answers += 1;
+    const quickMs = this.#answers < ANSWERS_TO_GROW ? QUICK_SHARE * slowMs : requestMs;
     if (end !== 'answered' && tookMs >= slowMs && bytes > BYTES_MIN) {
       this.#bytesMax = Math.min(this.#bytesMax, Math.max(BYTES_MIN, bytes / 4));
-    } else if (end !== 'lost' && tookMs <= quickMs) {
+      this.#answers = 0;
+    } else if (end !== 'lost' && tookMs < quickMs) {
       this.#bytesMax = Math.min(bytesMax, 2 * this.#bytesMax);
     }
   }

@@ -220,7 +220,8 @@ describe('limits', () => {
       done('a', 0, 1, write(1)), done('b', 2, 3, write(2)), done('b', 4, 5, read, 2),
     ];
     expect(checkLinearizable(registerModel<number>(), history, { stepsMax: 2 })).toEqual({
-      linearizable: undefined, account: 'undecided after 2 steps, with 1 of 3 operations ordered',
+      linearizable: undefined,
+      account: 'undecided after two searches of 2 steps, the last with 1 of 3 operations ordered',
     });
   });
 

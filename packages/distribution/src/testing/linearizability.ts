@@ -144,8 +144,8 @@ function search<State, Input, Output>(
     const found = linearize(model, operations, stepsLeft, preference);
     const { order, steps } = found;
     if (found.end === 'undecided') {
-      const account = `undecided after ${stepsMax} steps, with ${order.length} of `
-        + `${operations.length} operations ordered`;
+      const account = `undecided after two searches of ${stepsMax} steps, the last with `
+        + `${order.length} of ${operations.length} operations ordered`;
       return { linearizable: undefined, account };
     }
     if (found.end === 'stuck') {

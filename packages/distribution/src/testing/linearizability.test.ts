@@ -198,21 +198,25 @@ test('a model can be any object: a queue gives each job once, in order', () => {
 });
 
 describe('limits', () => {
-  test('a write that was called first and returned last does not use up the steps', () => {
+  // Each is decided by one of the two searches only.
+  test.each([
+    ['first and returned last', 0, 50],
+    ['last and returned first', 29, 35],
+  ])('a write that was called %s does not use up the steps', (_name, winner, returnedAt) => {
     const history = Array.from({ length: 30 }, (_, n) => ({
       client: `writer ${n}`,
       input: { kind: 'write', value: n },
       calledAt: n,
-      outcome: { kind: 'returned', at: n === 0 ? 50 : 40, output: undefined },
+      outcome: { kind: 'returned', at: n === winner ? returnedAt : 40, output: undefined },
     } as const));
     const last = {
       client: 'reader', input: { kind: 'read' }, calledAt: 60,
-      outcome: { kind: 'returned', at: 61, output: 0 },
+      outcome: { kind: 'returned', at: 61, output: winner },
     } as const;
     const verdict = checkLinearizable(registerModel<number>(), [...history, last], {
       stepsMax: 10_000,
     });
-    expect(verdict.linearizable && verdict.order.slice(-2)).toEqual([history[0], last]);
+    expect(verdict.linearizable && verdict.order.slice(-2)).toEqual([history[winner], last]);
   });
 
   test('a check that runs out of steps is undecided', () => {

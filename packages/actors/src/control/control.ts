@@ -32,7 +32,7 @@ import { decodeUtf8 } from '../utf8.js';
 import { workerThread } from '../worker-threads.js';
 import type { ActorNode } from './actor-node.js';
 import { FinalEnds } from './final-ends.js';
-import { runLoop } from './loop.js';
+import { ControlLoop } from './loop.js';
 import type { Ending, SupervisedActors } from './supervision.js';
 import { longTurnEvent } from './long-turn.js';
 import { TreeRequests } from './tree-requests.js';
@@ -73,6 +73,7 @@ export class Control implements SupervisedActors {
   readonly #requests: TreeRequests;
   readonly #workers: Workers;
   readonly #watchdog: Watchdog;
+  readonly #loop: ControlLoop;
   readonly #exchange: Exchange | undefined;
   #nextWorker = 0;
   #running = true;
@@ -129,6 +130,12 @@ export class Control implements SupervisedActors {
       beforeSuccession: () => this.#exchange?.catchUp(),
       onLost: (worker, text) => this.#lost(worker, text),
     });
+    this.#loop = new ControlLoop({
+      sleeper: this.#sleeper, poller: parts.poller, hasLinks: parts.place !== undefined,
+      step: () => this.step(),
+      isRunning: () => this.#running,
+      isDue: () => !this.#running || this.#reportsWait() || this.isBusy,
+    });
     this.#exchange = parts.place && this.#exchangeAt(parts.place);
   }
 
@@ -140,14 +147,7 @@ export class Control implements SupervisedActors {
   /** Starts the workers and runs until `stop` has completed. */
   async run(): Promise<void> {
     this.startWorkers();
-    await runLoop({
-      sleeper: this.#sleeper,
-      poller: this.#parts.poller,
-      hasLinks: this.#exchange !== undefined,
-      step: () => this.step(),
-      isRunning: () => this.#running,
-      isDue: () => !this.#running || this.#reportsWait() || this.isBusy,
-    });
+    await this.#loop.run();
   }
 
   /** True while something waits that no other thread will announce. */
@@ -281,6 +281,7 @@ export class Control implements SupervisedActors {
       },
       plant: (name, plan, epoch, onEnd) => this.#requests.plant(this, name, plan, epoch, onEnd),
       wake: () => thread.mail.notices.wake(CONTROL_THREAD),
+      received: () => this.#loop.received(),
       poller: this.#parts.poller,
       doze: () => this.#sleeper.doze(),
     });

@@ -9,7 +9,7 @@ import type { Sleeper } from '../sleeper.js';
 /** What the loop drives. */
 export interface LoopParts {
   readonly sleeper: Pick<Sleeper, 'hasWork' | 'trim' | 'sleep'>;
-  readonly poller: Pick<Poller, 'wait' | 'offerCpu'> | undefined;
+  readonly poller: Pick<Poller, 'wait' | 'offerCpu' | 'found'> | undefined;
   readonly hasLinks: boolean;
   readonly step: () => void;
   readonly isRunning: () => boolean;
@@ -17,42 +17,97 @@ export interface LoopParts {
   readonly isDue: () => boolean;
 }
 
-/** See the file's header. */
-export async function runLoop(parts: LoopParts): Promise<void> {
-  const { sleeper, hasLinks, step, isRunning, isDue } = parts;
-  while (isRunning()) {
-    if (hasLinks) await stepWhileMailFlows(parts);
-    else step();
-    await sleeper.sleep(isDue);
-  }
-}
+const SETTLED = Promise.resolve();
 
-/** By callbacks: a promise for each step would lie on the way of every message. */
-function stepWhileMailFlows(parts: LoopParts): Promise<void> {
-  const { sleeper, poller, step, isRunning, isDue } = parts;
-  const isIdle = (): boolean => !sleeper.hasWork && !isDue();
-  const offerCpu = (): void => {
-    if (isIdle()) poller?.offerCpu();
+/** See the file's header. While mail flows it runs by callbacks: an `await` would delay mail. */
+export class ControlLoop {
+  readonly #parts: LoopParts;
+  /** Ends the polling, while there is one. */
+  #flow: { resolve(): void; reject(error: unknown): void } | undefined;
+  #awaitsAnswer = false;
+
+  constructor(parts: LoopParts) {
+    this.#parts = parts;
+  }
+
+  /** Runs while `isRunning`. @throws what a step throws */
+  async run(): Promise<void> {
+    const { sleeper, hasLinks, step, isRunning, isDue } = this.#parts;
+    while (isRunning()) {
+      if (hasLinks) await this.#stepWhileMailFlows();
+      else step();
+      await sleeper.sleep(isDue);
+    }
+  }
+
+  /**
+   * Mail of another node was delivered. When the callback that has read it is over, its worker is
+   * offered the CPU, and an answer that is there by then leaves before libuv goes on.
+   */
+  received(): void {
+    const { poller } = this.#parts;
+    poller?.found();
+    if (poller === undefined || this.#awaitsAnswer) return;
+    this.#awaitsAnswer = true;
+    void SETTLED.then(this.#takeAnswer);
+  }
+
+  async #stepWhileMailFlows(): Promise<void> {
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.#flow = { resolve, reject };
+        this.#work();
+      });
+    } finally {
+      this.#flow = undefined;
+    }
+  }
+
+  #work(): void {
+    if (this.#step()) setImmediate(this.#look);
+  }
+
+  /** False if the loop has ended. */
+  #step(): boolean {
+    const { sleeper, step, isRunning } = this.#parts;
+    if (!isRunning()) {
+      this.#flow?.resolve();
+      return false;
+    }
+    try {
+      step();
+      sleeper.trim();
+      // After the reactions that write what the step has sent: its reader may need this CPU.
+      void SETTLED.then(this.#offerCpu);
+      return true;
+    } catch (error) {
+      this.#flow?.reject(error);
+      return false;
+    }
+  }
+
+  #isIdle(): boolean {
+    return !this.#parts.sleeper.hasWork && !this.#parts.isDue();
+  }
+
+  readonly #look = (): void => {
+    const { sleeper, poller } = this.#parts;
+    if (this.#flow === undefined) return;
+    if (!this.#isIdle()) this.#work();
+    else if (poller?.wait() !== true) this.#flow.resolve();
+    else if (sleeper.hasWork) this.#work();
+    else setImmediate(this.#look);
   };
-  return new Promise((resolve, reject) => {
-    const work = (): void => {
-      if (!isRunning()) return resolve();
-      try {
-        step();
-        sleeper.trim();
-        // After the reactions that write what the step has sent: its reader may need this CPU.
-        void Promise.resolve().then(offerCpu);
-        setImmediate(look);
-      } catch (error) {
-        reject(error);
-      }
-    };
-    const look = (): void => {
-      if (!isIdle()) work();
-      else if (poller?.wait() !== true) resolve();
-      else if (sleeper.hasWork) work();
-      else setImmediate(look);
-    };
-    work();
-  });
+
+  readonly #offerCpu = (): void => {
+    if (this.#isIdle()) this.#parts.poller?.offerCpu();
+  };
+
+  readonly #takeAnswer = (): void => {
+    const { sleeper, poller } = this.#parts;
+    this.#awaitsAnswer = false;
+    if (this.#flow === undefined || !this.#isIdle()) return;
+    poller?.offerCpu();
+    if (sleeper.hasWork) this.#step();
+  };
 }

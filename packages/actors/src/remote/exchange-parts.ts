@@ -27,6 +27,8 @@ export interface ExchangeParts {
   readonly plant: PlantTree;
   /** Lets the control thread look again. */
   readonly wake: () => void;
+  /** Mail of a node was delivered. */
+  readonly received: () => void;
   readonly poller: Poller | undefined;
   /** Lets other threads have the CPU for a moment. */
   readonly doze: () => void;

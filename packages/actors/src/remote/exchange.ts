@@ -369,7 +369,7 @@ export class Exchange {
   #receive(from: string, parcel: Parcel): void {
     this.#reception.receive(from, parcel);
     this.#peers.flush();
-    this.#parts.poller?.found();
+    this.#parts.received();
     if (this.isBusy || this.#waits()) this.#looks.request();
   }
 

@@ -6,6 +6,7 @@
  * greeting waits, mostly in the socket, until a reader is attached.
  */
 import type { OnReadOpts, Socket } from 'node:net';
+import { performance } from 'node:perf_hooks';
 
 import type { FrameReader } from './frames.js';
 import { GREETING_BYTES, isGreeting } from './greeting.js';

@@ -3,10 +3,8 @@
  * floats, so that all safe integers fit. A form writes a value and reads nothing but such a value.
  */
 import { RuntimeError } from '@ganglion/runtime';
-import { lengthAt } from './packed.js';
+import { FLOAT_BYTES, floatAt, LENGTH_BYTES, lengthAt } from './little-endian.js';
 
-const COUNT_BYTES = 8;
-const LENGTH_BYTES = 4;
 /** Values are written one after the other into buffers of this size. */
 const BUFFER_BYTES = 65_536;
 /** One that has grown beyond this is not used again. */
@@ -15,9 +13,6 @@ const KEPT_BYTES_MAX = 4 * 1_048_576;
 const SHORT_TEXT = 32;
 /** Short ASCII texts that were read, by a hash: the same few ids come in every message. */
 const recentTexts = Array.from({ length: 1_024 }, () => '');
-/** Numbers are read by way of these, which needs no view of what is read. */
-const SCRATCH_NUMBER = new Float64Array(1);
-const SCRATCH = new Uint8Array(SCRATCH_NUMBER.buffer);
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 function malformed(what: string): RuntimeError {
@@ -46,9 +41,9 @@ export class ByteWriter {
   }
 
   float(value: number): void {
-    this.#reserve(COUNT_BYTES);
+    this.#reserve(FLOAT_BYTES);
     this.#numbers.setFloat64(this.#at, value, true);
-    this.#at += COUNT_BYTES;
+    this.#at += FLOAT_BYTES;
   }
 
   text(value: string): void {
@@ -141,9 +136,7 @@ export class ByteReader {
   }
 
   float(): number {
-    const at = this.#skip(COUNT_BYTES);
-    for (let each = 0; each < COUNT_BYTES; each += 1) SCRATCH[each] = this.#bytes[at + each] ?? 0;
-    return SCRATCH_NUMBER[0] ?? 0;
+    return floatAt(this.#bytes, this.#skip(FLOAT_BYTES));
   }
 
   count(): number {

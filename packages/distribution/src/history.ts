@@ -11,7 +11,8 @@ import type { Committed } from './contract.js';
 import { copyOf } from './copy-of.js';
 import { DistributionError } from './errors.js';
 import type { Packed } from './packed.js';
-import { commandAt, endOf, pack, lengthAt, sizeOf } from './packed.js';
+import { lengthAt } from './little-endian.js';
+import { commandAt, endOf, pack, sizeOf } from './packed.js';
 
 const SLAB_BYTES = 65_536;
 /** A shorter run is copied: as a view it would keep all that came with it, uncounted. */

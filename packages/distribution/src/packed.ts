@@ -1,4 +1,5 @@
 import { zeros } from './copy-of.js';
+import { LENGTH_BYTES, lengthAt, setLength } from './little-endian.js';
 
 /**
  * Commands one after the other, each after its length in 4 bytes, little-endian: one object, where
@@ -9,20 +10,12 @@ export interface Packed {
   readonly bytes: Uint8Array;
 }
 
-const LENGTH_BYTES = 4;
-
 /** Packs a copy of one command. */
 export function pack(command: Uint8Array): Packed {
   const bytes = zeros(LENGTH_BYTES + command.length);
-  for (let at = 0; at < LENGTH_BYTES; at += 1) bytes[at] = command.length >>> (8 * at);
+  setLength(bytes, 0, command.length);
   bytes.set(command, LENGTH_BYTES);
   return { count: 1, bytes };
-}
-
-/** Length of the command that begins at `at`. */
-export function lengthAt(bytes: Uint8Array, at: number): number {
-  const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
-  return (low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24)) >>> 0;
 }
 
 /** Where the command that begins at `at` ends, and the next one begins. */

@@ -10,7 +10,7 @@ import type { Connection, ConnectionHandler, Timer } from '@ganglion/runtime/con
 import type { Fault, Receive } from './inbox.js';
 import { Inbox } from './inbox.js';
 import { GREETING_MS } from './link.js';
-import type { Greeting, Receipt } from './link-frames.js';
+import type { Greeting, Receipt, ReceivedRider } from './link-frames.js';
 import {
   decodeGreeting, encodeAcknowledgement, encodeWelcome, isSameSession,
 } from './link-frames.js';
@@ -69,6 +69,22 @@ export class Arrivals {
   receiptFor(node: string): Receipt | undefined {
     const inbox = this.#senders.get(node)?.inbox;
     return inbox && { session: inbox.id, received: inbox.received };
+  }
+
+  /** The connection of a node, if that has just brought the last batch of the node. */
+  wayBack(node: string): Connection | undefined {
+    const sender = this.#senders.get(node);
+    const isFresh = sender !== undefined && this.#owed.has(sender) && !sender.inbox.hasRider;
+    return isFresh ? sender.connection : undefined;
+  }
+
+  /** Takes what has come from a node over the connection to it. False if that is no batch. */
+  takeRider(node: string, rider: ReceivedRider): boolean {
+    const sender = this.#senders.get(node);
+    if (sender?.connection === undefined || !this.#connections.has(sender.connection)) return true;
+    if (sender.inbox.takeRider(rider, sender.receive) !== undefined) return false;
+    this.#acknowledgeInTime(sender);
+    return true;
   }
 
   accept(connection: Connection): ConnectionHandler {
@@ -188,7 +204,11 @@ export class Arrivals {
     const { inbox, receive } = sender;
     const fault = inbox.take(frame, receive);
     if (fault !== undefined) this.#refuse(connection, fault);
-    else if (inbox.isUrgent) this.#acknowledge(sender);
+    else this.#acknowledgeInTime(sender);
+  }
+
+  #acknowledgeInTime(sender: Sender): void {
+    if (sender.inbox.isUrgent) this.#acknowledge(sender);
     else this.#acknowledgeLater(sender);
   }
 

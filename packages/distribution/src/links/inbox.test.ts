@@ -99,3 +99,13 @@ it('tells the sender the same again once for a frame that has come in part', () 
   inbox.progress();
   expect([inbox.acknowledge(), inbox.acknowledge()]).toEqual([1, undefined]);
 });
+
+it('takes no rider that announces a large frame, or has the number of one on its way', () => {
+  const { inbox, arrived, take } = inboxScene();
+  const ride = (batch: Uint8Array) =>
+    inbox.takeRider({ session: inbox.id, batch }, (one) => arrived.push([...one]));
+  expect(ride(headOf(1, 2))).toBe('malformed');
+  expect([take(headOf(1, 2)), ride(batchOf(1, [9]))]).toEqual([undefined, undefined]);
+  take(Uint8Array.of(1, 2));
+  expect([arrived, inbox.received]).toEqual([[[1, 2]], 1]);
+});

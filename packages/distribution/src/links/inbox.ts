@@ -2,10 +2,11 @@
  * The receiving half of a session, without I/O.
  *
  * Invariants: (1) batches are taken in the order of their numbers, each once; (2) a batch that is
- * not whole, or not the next, changes nothing.
+ * not whole, or not the next, changes nothing; (3) a connection brings no number twice, but may
+ * leave out or repeat those that came as riders.
  */
-import type { Receipt, ReceivedBatch, SessionId } from './link-frames.js';
-import { decodeBatch, readReceipt } from './link-frames.js';
+import type { Receipt, ReceivedBatch, ReceivedRider, SessionId } from './link-frames.js';
+import { decodeBatch, isSameSession, readReceipt } from './link-frames.js';
 
 /** What is wrong with a frame: no part of a session, or a part that came before. */
 export type Fault = 'malformed' | 'replayed';
@@ -24,6 +25,8 @@ export class Inbox {
   /** That of the last batch. */
   receipt: Receipt | undefined = undefined;
   #received = 0;
+  /** Number of the last batch that a connection of the sender has brought. */
+  #brought = 0;
   /** The batch of which the rest comes next. */
   #open: ReceivedBatch | undefined;
   #acknowledged = 0;
@@ -39,6 +42,11 @@ export class Inbox {
   /** Number of the last batch that arrived, 0 if none did. */
   get received(): number {
     return this.#received;
+  }
+
+  /** Whether the last batch came as a rider, and only so. */
+  get hasRider(): boolean {
+    return this.#brought < this.#received;
   }
 
   /** Whether the sender has room for little more until it is told what arrived. */
@@ -64,6 +72,7 @@ export class Inbox {
   /** Goes on with another connection: what the last one left half done does not count. */
   resume(): void {
     this.#open = undefined;
+    this.#brought = this.#received;
     this.acknowledge();
   }
 
@@ -76,16 +85,31 @@ export class Inbox {
   take(frame: Uint8Array, receive: Receive): Fault | undefined {
     if (this.#open !== undefined) return this.#takeLarge(this.#open, frame, receive);
     const batch = decodeBatch(frame);
-    if (batch?.number !== this.#received + 1) {
-      return batch !== undefined && batch.number <= this.#received ? 'replayed' : 'malformed';
-    }
+    if (batch === undefined) return 'malformed';
+    const { number } = batch;
+    if (number <= this.#brought) return 'replayed';
+    if (!Number.isInteger(number) || number > this.#received + 1) return 'malformed';
+    this.#brought = number;
+    if (number > this.#received) this.#begin(frame, batch, receive);
+    return undefined;
+  }
+
+  /** Takes a rider, unless it is of another session or its batch has come by the other way. */
+  takeRider({ session, batch: frame }: ReceivedRider, receive: Receive): Fault | undefined {
+    const batch = decodeBatch(frame);
+    if (batch === undefined || batch.large !== undefined) return 'malformed';
+    const isNext = batch.number === this.#received + 1 && this.#open === undefined;
+    if (isNext && isSameSession(session, this.id)) this.#begin(frame, batch, receive);
+    return undefined;
+  }
+
+  #begin(frame: Uint8Array, batch: ReceivedBatch, receive: Receive): void {
     this.receipt = readReceipt(frame, this.boot);
     if (batch.large !== undefined) this.#open = batch;
     else {
       this.#count(batch.bytes);
       for (const one of batch.frames) receive(one);
     }
-    return undefined;
   }
 
   #takeLarge(batch: ReceivedBatch, large: Uint8Array, receive: Receive): Fault | undefined {

@@ -1,6 +1,6 @@
 /**
  * What links send each other. The end that connects sends a greeting and then batches; the other
- * sends a welcome and then acknowledgements.
+ * sends a welcome, and then acknowledgements and riders (rider.ts).
  *
  * A batch is one frame: its kind, its number, a receipt, then each of its frames behind its length.
  * A large frame is not copied: it follows as it is, behind a head that says its length; so does the
@@ -8,6 +8,9 @@
  * sessions are floats, exact to 2^53.
  */
 import { bytePool, msgpackCodec, RuntimeError } from '@ganglion/runtime';
+import {
+  FLOAT_BYTES, floatAt, LENGTH_BYTES, lengthAt, setFloat, setLength,
+} from '../little-endian.js';
 
 /** The receiving node gives a session its id, unlike that of any other session that it had. */
 export interface SessionId {
@@ -62,6 +65,13 @@ export interface ReceivedBatch {
   readonly bytes: number;
 }
 
+/** A batch that has come over the receiver's own connection. */
+export interface ReceivedRider {
+  readonly session: SessionId;
+  /** Not yet decoded. */
+  readonly batch: Uint8Array;
+}
+
 /** Every transport under links carries frames of this size. */
 export const BATCH_BYTES_MAX = 65_536;
 /** From this size on sending a frame alone is cheaper than copying it. */
@@ -74,7 +84,7 @@ const KIND = Object.freeze({ batch: 1, large: 2, attached: 3 });
 const NUMBER_AT = 1;
 const RECEIPT_AT = Object.freeze({ session: 9, received: 17 });
 const HEAD_BYTES = 25;
-const LENGTH_BYTES = 4;
+const RIDER_AT = Object.freeze({ boot: 0, number: 8, batch: 16 });
 const pool = bytePool(BATCH_BYTES_MAX);
 
 /** Bytes of a batch on its way. */
@@ -82,25 +92,20 @@ export function batchBytes(bytes: number, count: number): number {
   return HEAD_BYTES + LENGTH_BYTES * count + bytes;
 }
 
-function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, byteLength);
-}
-
-function begin(kind: number, number: number, length: number): [Uint8Array, DataView] {
+function begin(kind: number, number: number, length: number): Uint8Array {
   const frame = pool.zeros(length);
-  const view = viewOf(frame);
-  view.setUint8(0, kind);
-  view.setFloat64(NUMBER_AT, number, true);
-  return [frame, view];
+  frame[0] = kind;
+  setFloat(frame, NUMBER_AT, number);
+  return frame;
 }
 
 /** The batch on its way, but for what follows it as it is. */
 export function encodeBatch(number: number, { frames, large, bytes }: Batch): Uint8Array {
   if (large !== undefined) return encodeLargeHead(number, large, frames[0]);
-  const [whole, view] = begin(KIND.batch, number, batchBytes(bytes, frames.length));
+  const whole = begin(KIND.batch, number, batchBytes(bytes, frames.length));
   let at = HEAD_BYTES;
   for (const frame of frames) {
-    view.setUint32(at, frame.length, true);
+    setLength(whole, at, frame.length);
     whole.set(frame, at + LENGTH_BYTES);
     at += LENGTH_BYTES + frame.length;
   }
@@ -111,8 +116,8 @@ export function encodeBatch(number: number, { frames, large, bytes }: Batch): Ui
 function encodeLargeHead(number: number, large: Uint8Array, frame?: Uint8Array): Uint8Array {
   const at = HEAD_BYTES + LENGTH_BYTES;
   const kind = frame === undefined ? KIND.large : KIND.attached;
-  const [head, view] = begin(kind, number, at + (frame?.length ?? 0));
-  view.setUint32(HEAD_BYTES, large.length, true);
+  const head = begin(kind, number, at + (frame?.length ?? 0));
+  setLength(head, HEAD_BYTES, large.length);
   if (frame !== undefined) head.set(frame, at);
   return head;
 }
@@ -120,13 +125,12 @@ function encodeLargeHead(number: number, large: Uint8Array, frame?: Uint8Array):
 /** The batch that a frame brings, or undefined if it is none or not whole. */
 export function decodeBatch(whole: Uint8Array): ReceivedBatch | undefined {
   if (whole.length < HEAD_BYTES || whole.length > BATCH_BYTES_MAX) return undefined;
-  const view = viewOf(whole);
-  const number = view.getFloat64(NUMBER_AT, true);
-  const kind = view.getUint8(0);
+  const number = floatAt(whole, NUMBER_AT);
+  const kind = whole[0];
   const rest = whole.length - HEAD_BYTES - LENGTH_BYTES;
   const isAttached = kind === KIND.attached && rest >= 0 && rest <= ATTACHING_BYTES_MAX;
   if (isAttached || (kind === KIND.large && rest === 0)) {
-    const large = view.getUint32(HEAD_BYTES, true);
+    const large = lengthAt(whole, HEAD_BYTES);
     const frames = isAttached ? [whole.subarray(whole.length - rest)] : [];
     return { number, frames, large, bytes: large + rest };
   }
@@ -134,7 +138,7 @@ export function decodeBatch(whole: Uint8Array): ReceivedBatch | undefined {
   const frames: Uint8Array[] = [];
   let at = HEAD_BYTES;
   while (at + LENGTH_BYTES <= whole.length) {
-    const length = view.getUint32(at, true);
+    const length = lengthAt(whole, at);
     at += LENGTH_BYTES;
     if (length > whole.length - at) return undefined;
     frames.push(new Uint8Array(whole.buffer, whole.byteOffset + at, length));
@@ -146,28 +150,41 @@ export function decodeBatch(whole: Uint8Array): ReceivedBatch | undefined {
 
 /** Puts a receipt into an encoded batch. Without one it names session 0, which there is not. */
 export function writeReceipt(batch: Uint8Array, { session, received }: Receipt): void {
-  const view = viewOf(batch);
-  view.setFloat64(RECEIPT_AT.session, session.number, true);
-  view.setFloat64(RECEIPT_AT.received, received, true);
+  setFloat(batch, RECEIPT_AT.session, session.number);
+  setFloat(batch, RECEIPT_AT.received, received);
 }
 
 /** The receipt in a whole batch. @param boot of the node that sent it */
 export function readReceipt(batch: Uint8Array, boot: number): Receipt {
-  const view = viewOf(batch);
-  const session = { boot, number: view.getFloat64(RECEIPT_AT.session, true) };
-  return { session, received: view.getFloat64(RECEIPT_AT.received, true) };
+  const session = { boot, number: floatAt(batch, RECEIPT_AT.session) };
+  return { session, received: floatAt(batch, RECEIPT_AT.received) };
+}
+
+/** The id of a session, then one of its batches. */
+export function encodeRider({ boot, number }: SessionId, batch: Uint8Array): Uint8Array {
+  const frame = pool.zeros(RIDER_AT.batch + batch.length);
+  setFloat(frame, RIDER_AT.boot, boot);
+  setFloat(frame, RIDER_AT.number, number);
+  frame.set(batch, RIDER_AT.batch);
+  return frame;
+}
+
+/** Undefined for a frame that is too short for a rider, as an acknowledgement is. */
+export function decodeRider(frame: Uint8Array): ReceivedRider | undefined {
+  if (frame.length < RIDER_AT.batch) return undefined;
+  const session = { boot: floatAt(frame, RIDER_AT.boot), number: floatAt(frame, RIDER_AT.number) };
+  return { session, batch: frame.subarray(RIDER_AT.batch) };
 }
 
 /** Says that every batch up to this number arrived. */
 export function encodeAcknowledgement(number: number): Uint8Array {
-  const frame = pool.zeros(Float64Array.BYTES_PER_ELEMENT);
-  viewOf(frame).setFloat64(0, number, true);
+  const frame = pool.zeros(FLOAT_BYTES);
+  setFloat(frame, 0, number);
   return frame;
 }
 
 export function decodeAcknowledgement(frame: Uint8Array): number | undefined {
-  const isWhole = frame.length === Float64Array.BYTES_PER_ELEMENT;
-  return isWhole ? viewOf(frame).getFloat64(0, true) : undefined;
+  return frame.length === FLOAT_BYTES ? floatAt(frame, 0) : undefined;
 }
 
 /** Ids of the longest options take less. */

@@ -7,12 +7,13 @@
 import { RuntimeError } from '@ganglion/runtime';
 import type { Connection } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
-import type { Receipt } from './link-frames.js';
+import type { Receipt, ReceivedRider } from './link-frames.js';
 import {
-  decodeAcknowledgement, decodeWelcome, encodeGreeting, writeReceipt,
+  decodeAcknowledgement, decodeRider, decodeWelcome, encodeGreeting, writeReceipt,
 } from './link-frames.js';
 import type { ResolvedLinksOptions } from './links-options.js';
 import { Outbox } from './outbox.js';
+import { Rider } from './rider.js';
 import { sendOrClose } from './send-or-close.js';
 
 /** For a node to answer a greeting. */
@@ -29,6 +30,9 @@ export interface LinkHome {
   malformed(connection: Connection): void;
   /** What has arrived here from the other node. */
   receipt(): Receipt | undefined;
+  /** As in `Arrivals`, for the other node. */
+  wayBack(): Connection | undefined;
+  takeRider(rider: ReceivedRider): boolean;
   /** The serial number of the next greeting. */
   nextSerial(): number;
 }
@@ -41,6 +45,7 @@ export class Link {
   readonly #options: ResolvedLinksOptions;
   readonly #home: LinkHome;
   readonly #outbox: Outbox;
+  readonly #rider: Rider;
   #phase: Phase = 'idle';
   /** When the phase began, or the node last answered in it. */
   #heardMs = 0;
@@ -63,6 +68,7 @@ export class Link {
       returned: (frame, cause, attachment) => options.returned(to, frame, cause, attachment),
       arrived: (attachment) => options.attachments.free(attachment),
     });
+    this.#rider = new Rider(this.#outbox, () => home.wayBack());
     this.#progressMs = options.clock.monotonicMs();
   }
 
@@ -103,7 +109,7 @@ export class Link {
       if (frames === undefined) return;
       const receipt = this.#home.receipt();
       if (receipt !== undefined) writeReceipt(frames[0] as Uint8Array, receipt);
-      this.#send(frames);
+      this.#send(this.#rider.offer(frames));
     }
   }
 
@@ -122,6 +128,7 @@ export class Link {
   /** Looks after its connection. */
   tick(nowMs: number): void {
     if (this.#outbox.count === 0) return;
+    this.#recallRider();
     const { silenceMs } = this.#options;
     const silentMs = nowMs - Math.max(this.#heardMs, this.#progressMs);
     const isSilent = this.#phase === 'open' && silentMs >= silenceMs;
@@ -137,6 +144,7 @@ export class Link {
    */
   async end(earlier?: Promise<void>): Promise<void> {
     this.#isOver = true;
+    this.#recallRider();
     const isRead = !this.#outbox.isLending || this.#connection?.bufferedBytes === 0;
     this.#close();
     this.#connection?.hurry?.();
@@ -211,9 +219,15 @@ export class Link {
     if (!isSent) this.#enter('closing');
   }
 
+  #recallRider(): void {
+    if (this.#phase === 'open') this.#send(this.#rider.recall());
+  }
+
   #take(frame: Uint8Array): void {
     if (this.#phase !== 'greeting' && this.#phase !== 'open') return;
     const connection = this.#connection as Connection; // these phases have one
+    const rider = this.#phase === 'open' ? decodeRider(frame) : undefined;
+    if (rider !== undefined && this.#home.takeRider(rider)) return;
     // Who hears of an arrival may send at once.
     const settled = this.#pushed - this.#outbox.count;
     const isTrue = this.#phase === 'greeting' ? this.#begin(frame) : this.#acknowledge(frame);

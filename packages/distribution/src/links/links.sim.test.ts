@@ -62,7 +62,21 @@ const MISTAKES: readonly (Mutation & { readonly found: RegExp })[] = [
     file: 'outbox.ts',
     right: 'isSent ? \'unknown\' : \'notDelivered\'',
     wrong: '\'notDelivered\'',
-    found: /arrived and came back as notDelivered/,
+    found: /arrived and came back as notDelivered|came back and arrived/,
+  },
+  {
+    name: 'lets a batch ride past one that is on its way',
+    file: 'rider.ts',
+    right: 'batchesInDoubt > 1',
+    wrong: 'batchesInDoubt > 2',
+    found: /was sent a malformed frame/,
+  },
+  {
+    name: 'takes a batch that has come as a rider',
+    file: 'inbox.ts',
+    right: 'if (number > this.#received) this.#begin',
+    wrong: 'this.#begin',
+    found: /arrived twice/,
   },
 ];
 

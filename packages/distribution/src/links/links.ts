@@ -2,10 +2,10 @@
  * Ordered frames between nodes, by their ids, over connections that break (CLUSTER-C8).
  *
  * Each node sends to another over a connection that it makes itself, so two nodes that write to
- * each other have two, and need not agree on one. What a callback of the event loop and the promise
- * reactions after it send to one node travels together, up to a `flush`; a frame of 16 KiB or more
- * travels alone and is not copied. Nor is an attachment: it leaves from where it is, and arrives
- * where the receiver wants it.
+ * each other have two, and need not agree on one; a small answer may take the other's (rider.ts).
+ * What a callback of the event loop and the promise reactions after it send to one node travels
+ * together, up to a `flush`; a frame of 16 KiB or more travels alone and is not copied. Nor is an
+ * attachment: it leaves from where it is, and arrives where the receiver wants it.
  *
  * A session is between two starts of two nodes. It outlives its connections: the receiver says
  * which frames it has, and the sender goes on after them. When the receiver has started again the
@@ -167,6 +167,8 @@ class NodeLinks implements Links {
     const link = new Link(to, this.#options, {
       malformed: (connection) => this.#count(connection, 'malformed'),
       receipt: () => this.#arrivals.receiptFor(to),
+      wayBack: () => this.#arrivals.wayBack(to),
+      takeRider: (rider) => this.#arrivals.takeRider(to, rider),
       nextSerial: () => (this.#greetings += 1),
     });
     this.#links.set(to, link);

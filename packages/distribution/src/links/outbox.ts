@@ -67,6 +67,12 @@ export class Outbox {
     return this.#count;
   }
 
+  /** How many were handed out that neither an acknowledgement nor a receipt has named. */
+  get batchesInDoubt(): number {
+    const confirmed = Math.max(0, this.#confirmed - this.#firstNumber + 1);
+    return Math.max(0, this.#handedOut - confirmed);
+  }
+
   /** Whether the connection was given bytes as they are that are not acknowledged. */
   get isLending(): boolean {
     return this.#batches.some(({ large }, at) => at < this.#handedOut && large !== undefined);

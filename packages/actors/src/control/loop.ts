@@ -41,7 +41,7 @@ export class ControlLoop {
   }
 
   /**
-   * Mail of another node was delivered. When the callback that has read it is over, its worker is
+   * The exchange has delivered mail. When the callback that has read it is over, its worker is
    * offered the CPU, and an answer that is there by then leaves before libuv goes on.
    */
   received(): void {
@@ -67,7 +67,7 @@ export class ControlLoop {
     if (this.#step()) setImmediate(this.#look);
   }
 
-  /** False if the loop has ended. */
+  /** False if the loop ends: it was stopped, or the step has thrown. */
   #step(): boolean {
     const { sleeper, step, isRunning } = this.#parts;
     if (!isRunning()) {

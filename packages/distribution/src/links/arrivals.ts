@@ -52,8 +52,8 @@ export class Arrivals {
   readonly #events: ArrivalEvents;
   /** By node; the one that greeted last comes last. */
   readonly #senders = new Map<string, Sender>();
-  /** Those whose frames count. */
-  readonly #connections = new Set<Connection>();
+  /** Those whose frames count, and how to ask their port whether the peer is superseded. */
+  readonly #connections = new Map<Connection, () => boolean>();
   /** Those that will be told what arrived. */
   readonly #owed = new Set<Sender>();
   #timer: Timer | undefined;
@@ -71,23 +71,27 @@ export class Arrivals {
     return inbox && { session: inbox.id, received: inbox.received };
   }
 
-  /** The connection of a node, if that has just brought the last batch of the node. */
+  /** The connection of a node, while it is owed an acknowledgement for what has come over it. */
   wayBack(node: string): Connection | undefined {
     const sender = this.#senders.get(node);
-    const isFresh = sender !== undefined && this.#owed.has(sender) && !sender.inbox.hasRider;
+    const isFresh = sender !== undefined && this.#owed.has(sender) && !sender.inbox.lastWasRider;
     return isFresh ? sender.connection : undefined;
   }
 
-  /** Takes what has come from a node over the connection to it. False if that is no batch. */
+  /**
+   * Takes what has come from a node over the connection to it, if that node's own would count.
+   * False for a rider that no link sends.
+   */
   takeRider(node: string, rider: ReceivedRider): boolean {
     const sender = this.#senders.get(node);
-    if (sender?.connection === undefined || !this.#connections.has(sender.connection)) return true;
+    const isSuperseded = sender?.connection && this.#connections.get(sender.connection);
+    if (sender === undefined || isSuperseded?.() !== false) return true;
     if (sender.inbox.takeRider(rider, sender.receive) !== undefined) return false;
     this.#acknowledgeInTime(sender);
     return true;
   }
 
-  accept(connection: Connection): ConnectionHandler {
+  accept(connection: Connection, isSuperseded: () => boolean = () => false): ConnectionHandler {
     const { attachments } = this.#options;
     if (this.#isStopped) {
       // What it acknowledged would neither arrive nor come back (LINK-2).
@@ -97,7 +101,7 @@ export class Arrivals {
     let sender: Sender | undefined;
     /** An attachment is being written there. */
     let berth: Uint8Array | undefined;
-    this.#connections.add(connection);
+    this.#connections.set(connection, isSuperseded);
     const patience = this.#options.timers.after(GREETING_MS, () => {
       this.#refuse(connection, 'silence');
     });
@@ -139,7 +143,7 @@ export class Arrivals {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    for (const connection of this.#connections) this.#dismiss(connection);
+    for (const connection of this.#connections.keys()) this.#dismiss(connection);
   }
 
   /** The sender whose connection it is from now on, or undefined if it is refused. */

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Inbox } from './inbox.js';
-import { BATCH_BYTES_MAX, encodeBatch } from './link-frames.js';
+import { BATCH_BYTES_MAX, decodeRider, encodeBatch, encodeRider } from './link-frames.js';
+import type { ReceivedRider } from './link-frames.js';
 
 function inboxScene() {
   const inbox = new Inbox({ boot: 1, number: 1 }, 1);
@@ -100,12 +101,15 @@ it('tells the sender the same again once for a frame that has come in part', () 
   expect([inbox.acknowledge(), inbox.acknowledge()]).toEqual([1, undefined]);
 });
 
-it('takes no rider that announces a large frame, or has the number of one on its way', () => {
+it('passes over a rider that has come, and refuses one that no link sends', () => {
   const { inbox, arrived, take } = inboxScene();
-  const ride = (batch: Uint8Array) =>
-    inbox.takeRider({ session: inbox.id, batch }, (one) => arrived.push([...one]));
-  expect(ride(headOf(1, 2))).toBe('malformed');
-  expect([take(headOf(1, 2)), ride(batchOf(1, [9]))]).toEqual([undefined, undefined]);
+  const riderOf = (batch: Uint8Array) => decodeRider(encodeRider(inbox.id, batch));
+  const ride = (number: number) => inbox.takeRider(
+    riderOf(batchOf(number, [9])) as ReceivedRider, (one) => arrived.push([...one]));
+  expect(riderOf(headOf(1, 2))).toBeUndefined();
+  expect([2, 0.5, NaN].map(ride)).toEqual(['malformed', 'malformed', 'malformed']);
+  expect([1, 1].map(ride)).toEqual([undefined, undefined]);
+  expect([take(headOf(2, 2)), ride(1), ride(2)]).toEqual([undefined, undefined, 'malformed']);
   take(Uint8Array.of(1, 2));
-  expect([arrived, inbox.received]).toEqual([[[1, 2]], 1]);
+  expect([arrived, inbox.received]).toEqual([[[9], [1, 2]], 2]);
 });

@@ -45,7 +45,7 @@ export class Inbox {
   }
 
   /** Whether the last batch came as a rider, and only so. */
-  get hasRider(): boolean {
+  get lastWasRider(): boolean {
     return this.#brought < this.#received;
   }
 
@@ -88,19 +88,24 @@ export class Inbox {
     if (batch === undefined) return 'malformed';
     const { number } = batch;
     if (number <= this.#brought) return 'replayed';
-    if (!Number.isInteger(number) || number > this.#received + 1) return 'malformed';
+    if (!this.#canCome(batch)) return 'malformed';
     this.#brought = number;
     if (number > this.#received) this.#begin(frame, batch, receive);
     return undefined;
   }
 
-  /** Takes a rider, unless it is of another session or its batch has come by the other way. */
-  takeRider({ session, batch: frame }: ReceivedRider, receive: Receive): Fault | undefined {
-    const batch = decodeBatch(frame);
-    if (batch === undefined || batch.large !== undefined) return 'malformed';
-    const isNext = batch.number === this.#received + 1 && this.#open === undefined;
-    if (isNext && isSameSession(session, this.id)) this.#begin(frame, batch, receive);
+  /** Passes over one of another session, and one whose batch has come, in whichever way. */
+  takeRider({ session, frame, batch }: ReceivedRider, receive: Receive): Fault | undefined {
+    if (!isSameSession(session, this.id)) return undefined;
+    if (!this.#canCome(batch)) return 'malformed';
+    if (batch.number <= this.#received) return undefined;
+    if (this.#open !== undefined) return 'malformed';
+    this.#begin(frame, batch, receive);
     return undefined;
+  }
+
+  #canCome({ number }: ReceivedBatch): boolean {
+    return Number.isInteger(number) && number <= this.#received + 1;
   }
 
   #begin(frame: Uint8Array, batch: ReceivedBatch, receive: Receive): void {

@@ -68,8 +68,9 @@ export interface ReceivedBatch {
 /** A batch that has come over the receiver's own connection. */
 export interface ReceivedRider {
   readonly session: SessionId;
-  /** Not yet decoded. */
-  readonly batch: Uint8Array;
+  readonly batch: ReceivedBatch;
+  /** What that was decoded from. */
+  readonly frame: Uint8Array;
 }
 
 /** Every transport under links carries frames of this size. */
@@ -169,11 +170,13 @@ export function encodeRider({ boot, number }: SessionId, batch: Uint8Array): Uin
   return frame;
 }
 
-/** Undefined for a frame that is too short for a rider, as an acknowledgement is. */
-export function decodeRider(frame: Uint8Array): ReceivedRider | undefined {
-  if (frame.length < RIDER_AT.batch) return undefined;
-  const session = { boot: floatAt(frame, RIDER_AT.boot), number: floatAt(frame, RIDER_AT.number) };
-  return { session, batch: frame.subarray(RIDER_AT.batch) };
+/** Undefined for a frame that is none, as an acknowledgement is. */
+export function decodeRider(whole: Uint8Array): ReceivedRider | undefined {
+  const frame = whole.subarray(RIDER_AT.batch);
+  const batch = decodeBatch(frame);
+  if (batch === undefined || batch.large !== undefined) return undefined;
+  const session = { boot: floatAt(whole, RIDER_AT.boot), number: floatAt(whole, RIDER_AT.number) };
+  return { session, batch, frame };
 }
 
 /** Says that every batch up to this number arrived. */

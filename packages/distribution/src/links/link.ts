@@ -144,8 +144,8 @@ export class Link {
    */
   async end(earlier?: Promise<void>): Promise<void> {
     this.#isOver = true;
-    this.#recallRider();
     const isRead = !this.#outbox.isLending || this.#connection?.bufferedBytes === 0;
+    this.#recallRider();
     this.#close();
     this.#connection?.hurry?.();
     if (this.#connection !== undefined && !isRead) {
@@ -226,7 +226,7 @@ export class Link {
   #take(frame: Uint8Array): void {
     if (this.#phase !== 'greeting' && this.#phase !== 'open') return;
     const connection = this.#connection as Connection; // these phases have one
-    const rider = this.#phase === 'open' ? decodeRider(frame) : undefined;
+    const rider = decodeRider(frame);
     if (rider !== undefined && this.#home.takeRider(rider)) return;
     // Who hears of an arrival may send at once.
     const settled = this.#pushed - this.#outbox.count;

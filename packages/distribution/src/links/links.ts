@@ -20,6 +20,7 @@ import { Link } from './link.js';
 import { ATTACHING_BYTES_MAX } from './link-frames.js';
 import type { LinksOptions, ResolvedLinksOptions } from './links-options.js';
 import { resolveLinksOptions } from './links-options.js';
+import type { Accept } from './visitor.js';
 
 /**
  * See the file's header.
@@ -96,8 +97,8 @@ class NodeLinks implements Links {
   /** @throws RuntimeError RUNTIME_TRANSPORT_ADDRESS */
   async listen(): Promise<this> {
     const { transport, address } = this.#options;
-    this.#listener = await transport.listen(address, (connection) =>
-      this.#arrivals.accept(connection));
+    const accept: Accept = (...visit) => this.#arrivals.accept(...visit);
+    this.#listener = await transport.listen(address, accept);
     return this;
   }
 

@@ -2,13 +2,11 @@ import { memoryNetwork, memoryTransport, seededRandom } from '@ganglion/runtime'
 import type { ConnectionHandler, Transport } from '@ganglion/runtime/contract';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { batchBytes, decodeBatch, decodeRider, encodeRider } from './link-frames.js';
+import { batchBytes, decodeBatch, decodeRider, encodeBatch, encodeRider } from './link-frames.js';
 import { links } from './links.js';
 import type { Links } from './links.js';
+import { openPort } from './port.js';
 import { RIDER_BYTES_MAX } from './rider.js';
-
-/** With it a welcome is as long as a rider. */
-const BOOT = 2 ** 40;
 
 /** The connection of a link: that of node a, or that of b. */
 type Way = 'a' | 'b';
@@ -19,8 +17,7 @@ interface Passage {
   readonly deliver: (frame: Uint8Array) => void;
 }
 
-const isRider = ({ frame }: Passage): boolean =>
-  decodeBatch(decodeRider(frame)?.batch ?? new Uint8Array()) !== undefined;
+const isRider = ({ frame }: Passage): boolean => decodeRider(frame) !== undefined;
 const isBatch = ({ frame }: Passage): boolean => decodeBatch(frame) !== undefined;
 
 /** Shows `pass` every frame that arrives, over a connection that was made or accepted. */
@@ -54,7 +51,7 @@ async function pair() {
   };
   const start = async (id: Way): Promise<Links> => {
     const node = await links({
-      id, boot: BOOT, address: id, clock: time.clock, timers: time.timers, random: seededRandom(1),
+      id, boot: 1, address: id, clock: time.clock, timers: time.timers, random: seededRandom(1),
       transport: tapped(id, memoryTransport({ network }), pass),
       addressOf: (other) => other,
       receive: (_, frame) => void told.push(`${id} ${frame[0]}`),
@@ -210,14 +207,54 @@ it.each([
   expect(told).not.toContain('a 2');
 });
 
-it('a rider without a batch closes the connection, and harms nothing', async () => {
+it.each([
+  ['no batch', new Uint8Array(30)],
+  ['a batch that is not due', encodeBatch(9, { frames: [], bytes: 0 })],
+])('a rider with %s closes the connection, and harms nothing', async (_, batch) => {
   const { nodes, told, held, net, send, wait } = await pair();
   net.holds = isRider;
   await send('a', 1);
   await send('b', 2);
-  held[0]?.deliver(encodeRider({ boot: BOOT, number: 1 }, new Uint8Array(30)));
+  held[0]?.deliver(encodeRider({ boot: 1, number: 1 }, batch));
   net.holds = () => false;
   await send('a', 3);
   await wait(500);
   expect([told.toSorted(), nodes.a.refusals.malformed]).toEqual([['a 2', 'b 1', 'b 3'], 1]);
+});
+
+it('no rider of a node counts that its port takes for superseded', async () => {
+  const { clock, timers, run } = virtualTime();
+  const network = memoryNetwork();
+  const seen = { answers: 0, isSuperseded: false };
+  const start = async (id: Way, receive: () => void): Promise<Links> => {
+    const parts = { id, address: id, timers, random: seededRandom(1).fork(id) };
+    const port = await openPort({
+      ...parts, transport: memoryTransport({ network }), cluster: 'c', generation: () => 1,
+      isSuperseded: (other) => other === 'b' && seen.isSuperseded,
+    });
+    const node = await links({
+      ...parts, boot: 1, clock, transport: port.service('links'), addressOf: (other) => other,
+      receive, returned: () => undefined,
+    });
+    onTestFinished(() => node.stop());
+    return node;
+  };
+  const a = await start('a', () => void (seen.answers += 1));
+  const b: Links = await start('b', () => b.send('a', Uint8Array.of(2)));
+  for (const isSuperseded of [false, false, true]) {
+    seen.isSuperseded = isSuperseded;
+    a.send('b', Uint8Array.of(1));
+    for (let step = 0; step < 50; step += 1) await run(2);
+  }
+  expect(seen.answers).toBe(2);
+});
+
+it('a link that ends does not wait for its connection to write a rider\'s batch', async () => {
+  const { nodes, told, ways, net, send } = await pair();
+  net.holds = (passage) => passage.way === 'b' && passage.frame.length === 8; // acknowledgements
+  await send('b', 1, 20_000);
+  await send('a', 2, 2_000);
+  await send('b', 3);
+  nodes.b.forget('a');
+  expect([ways.at(-1), told.at(-1)]).toEqual(['rider on a', 'unknown 3']);
 });

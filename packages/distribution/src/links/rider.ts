@@ -28,8 +28,8 @@ export class Rider {
   }
 
   /**
-   * Takes the frames of the batch that was just handed out. To the first of a connection no earlier
-   * one is in doubt, so the rider of the last connection is dropped here.
+   * Takes the frames of the batch that was just handed out. A new connection begins with what has
+   * not arrived, so nothing is in doubt before its first batch, and an old rider is dropped here.
    * @returns the frames for the link's own connection
    */
   offer(frames: readonly Uint8Array[]): readonly Uint8Array[] {

@@ -20,7 +20,8 @@ export interface ServiceHandler extends ConnectionHandler {
   isMalformed?: boolean;
 }
 
-export type Accept = (connection: Connection) => ServiceHandler;
+/** @param isSuperseded of the peer, for a service that takes its frames in another way too */
+export type Accept = (connection: Connection, isSuperseded?: () => boolean) => ServiceHandler;
 
 /** A peer that was let in, and the service that it came for. */
 export interface Guest {
@@ -82,7 +83,7 @@ export class Visitor implements ConnectionHandler {
     if ('refusal' in admitted) this.#refuse(admitted);
     else if (sendOrClose(this.#connection, encodeAnswer({ refusal: undefined, text: '' }))) {
       this.#guest = admitted;
-      this.#handler = admitted.accept(this.#connection);
+      this.#handler = admitted.accept(this.#connection, admitted.isSuperseded);
     } else this.#isRefused = true;
   }
 

@@ -12,7 +12,9 @@ const HANDLE = '_handle';
 const PARENT = '_parent';
 
 /** A socket that is destroyed has no handle; on Windows `fd` is -1. */
-type Handled = Socket & { [HANDLE]?: { readonly fd?: number } | null };
+type Handled = Socket & {
+  [HANDLE]?: { readonly fd?: number; readonly writeQueueSize?: number } | null;
+};
 
 /**
  * Has an accepted socket read into the intake's memory. Node lets only sockets that connect do so
@@ -31,6 +33,11 @@ export function takeOver(accepted: Handled, { onread }: Intake): Socket {
 /** The accepted socket below one of TLS, which no longer knows its peer once it is destroyed. */
 export function plainOf(secured: Socket & { [PARENT]?: Socket | null }): Socket {
   return secured[PARENT] ?? secured;
+}
+
+/** Of the write that is under way, the bytes that the kernel has yet to take. */
+export function untakenBytes(socket: Handled): number {
+  return socket[HANDLE]?.writeQueueSize ?? 0;
 }
 
 /**

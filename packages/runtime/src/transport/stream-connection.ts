@@ -1,26 +1,31 @@
 /**
  * A connection over a socket. In a pass of the event loop the first small frames leave with the
  * turn that sends them, all others together at the end of the pass; the socket is given the next
- * bytes as it hands over the last.
+ * bytes as it hands over the last. The large frames of a turn leave together at its end: after a
+ * copy of a megabyte no code is in the cache any more (decision 0074).
  *
  * Invariants: (1) the socket's one `close` event is the only caller of `onClose`; (2) the first
  * reason to end is the one that is told.
  */
 import type { Socket } from 'node:net';
 
+import { isBytes } from '../bytes.js';
 import type { Connection, ConnectionHandler } from '../contract.js';
 import { FrameReader, FrameWriter, MARK } from './frames.js';
 import type { FramesEnd } from './frames.js';
-import { writeAtOnce } from './handles.js';
+import { untakenBytes, writeAtOnce } from './handles.js';
 import type { Intake } from './intake.js';
 import type { SocketTransportOptions } from './options.js';
 import {
   connectionClosed, connectionLost, frameArrivedTooLarge, frameRefusedTooLarge, requireRoom,
 } from './refusals.js';
 
-/** What waits for the end of a pass at most, and what the socket has at once at least. */
+/** Of small frames, what waits for the end of a pass at most. */
 const PASS_BYTES = 65_536;
-const SOCKET_BYTES = 1_048_576;
+/** A peer that takes so much in `closeTimeoutMs` is waited for. */
+const PROGRESS_BYTES = 1_048_576;
+/** What the socket has at once at least. Of TLS only whole writes are seen to be taken. */
+const SOCKET_BYTES = Object.freeze({ plain: 4 * PROGRESS_BYTES, encrypted: PROGRESS_BYTES });
 const TRANSFERRED = 'the buffer of a frame was transferred before that was sent';
 
 /** See the file's header. */
@@ -30,7 +35,10 @@ export class StreamConnection implements Connection {
   readonly #intake: Intake;
   readonly #options: Required<SocketTransportOptions>;
   readonly #writer = new FrameWriter();
+  readonly #socketBytes: number;
   #flushIsDue = false;
+  /** A large frame waits for the end of the turn. */
+  #isGathering = false;
   #isHurried = false;
   /** Neither end sends frames any more; `cause` is for `onClose`. */
   #ending: { readonly cause: Error | undefined } | undefined;
@@ -47,6 +55,7 @@ export class StreamConnection implements Connection {
     this.#intake = intake;
     this.remote = remote;
     this.#options = options;
+    this.#socketBytes = SOCKET_BYTES['encrypted' in socket ? 'encrypted' : 'plain'];
     socket.on('error', (error) => {
       this.#error ??= error;
       socket.destroy(); // what TLS finds wrong does not end the socket
@@ -74,7 +83,7 @@ export class StreamConnection implements Connection {
     this.#socket.on('end', () => {
       const where = reader.isInFrame ? 'it ended inside a frame' : 'it ended without a close';
       this.#ending ??= { cause: connectionLost(this.remote, where) };
-      if (this.#timer === undefined) this.#expire(this.bufferedBytes);
+      if (this.#timer === undefined) this.#expire();
     });
     this.#intake.attach(reader, this.#socket);
     this.#socket.resume();
@@ -82,9 +91,15 @@ export class StreamConnection implements Connection {
 
   send(frame: Uint8Array): void {
     if (this.#ending !== undefined || this.#socket.destroyed) throw connectionClosed(this.remote);
+    // What is gathered must not be the reason for a refusal.
+    if (this.#isGathering && this.#isFullWith(frame)) this.#flush();
     requireRoom(frame, this.bufferedBytes, this.#options);
     this.#writer.add(frame);
-    if (this.#writer.bytes >= PASS_BYTES) this.#flush();
+    if (frame.length >= PASS_BYTES && !this.#isGathering) {
+      this.#isGathering = true;
+      void Promise.resolve().then(this.#endGathering);
+    }
+    if (this.#writer.bytes >= (this.#isGathering ? this.#socketBytes : PASS_BYTES)) this.#flush();
     if (this.#flushIsDue) return;
     this.#flushIsDue = true;
     void Promise.resolve().then(this.#endTurn);
@@ -98,6 +113,15 @@ export class StreamConnection implements Connection {
   hurry(): void {
     this.#isHurried = true;
   }
+
+  #isFullWith(frame: Uint8Array): boolean {
+    return isBytes(frame) && this.bufferedBytes + frame.length > this.#options.bufferedBytesMax;
+  }
+
+  readonly #endGathering = (): void => {
+    this.#isGathering = false;
+    this.#endTurn();
+  };
 
   readonly #endTurn = (): void => {
     if (this.#writer.isOnePiece) this.#writer.offer(this.#writeAtOnce);
@@ -115,7 +139,7 @@ export class StreamConnection implements Connection {
   #flush(): void {
     const socket = this.#socket;
     if (!this.#writer.isOnePiece) socket.cork();
-    while (this.#writer.bytes > 0 && socket.writableLength < SOCKET_BYTES) {
+    while (this.#writer.bytes > 0 && socket.writableLength < this.#socketBytes) {
       const piece = this.#writer.take();
       if (piece.length === 0) return void socket.destroy(new Error(TRANSFERRED));
       socket.write(piece);
@@ -145,13 +169,17 @@ export class StreamConnection implements Connection {
     if (this.#socket.destroyed) return;
     this.#writer.addMark(mark);
     this.#flush();
-    this.#expire(this.bufferedBytes);
+    this.#expire();
   }
 
   /** Ends a peer that for `closeTimeoutMs` has taken nothing of what waits for it, nor answered. */
-  #expire(bufferedBytes: number): void {
+  #expire(): void {
+    const { bufferedBytes } = this;
+    const untaken = untakenBytes(this.#socket);
     this.#timer = setTimeout(() => {
-      if (!this.#isHurried && this.bufferedBytes < bufferedBytes) this.#expire(this.bufferedBytes);
+      const hasTaken = this.bufferedBytes < bufferedBytes ||
+        untakenBytes(this.#socket) <= untaken - PROGRESS_BYTES;
+      if (!this.#isHurried && hasTaken) this.#expire();
       else this.#socket.destroy();
     }, this.#options.closeTimeoutMs);
   }

@@ -15,6 +15,7 @@ import type { SocketTransportOptions } from './options.js';
 import { StreamConnection } from './stream-connection.js';
 
 const MIB = 2 ** 20;
+const LARGE = 70_000;
 const CLOSE_MS = 5_000;
 
 /** Over a Unix socket, of whose bytes the kernel keeps only some hundred kilobytes. */
@@ -38,11 +39,17 @@ async function connected(options: SocketTransportOptions = {}, marks: object = {
       left -= ((peer as Socket).read() as Buffer | null)?.length ?? 0;
     for (let passes = 0; passes < 10; passes += 1) await pass();
   };
-  return { socket, connection, take };
+  /** A turn with so many large frames, and the peer takes them. */
+  const turnOf = async (frames: number): Promise<void> => {
+    for (let sent = 0; sent < frames; sent += 1) connection.send(new Uint8Array(LARGE));
+    await take(frames * LARGE);
+  };
+  return { socket, connection, take, turnOf };
 }
 
-it('large frames of one turn leave at its end, in one write', async () => {
-  const { socket, connection } = await connected();
+it('in a stream, the large frames of a turn leave at its end, in one write', async () => {
+  const { socket, connection, turnOf } = await connected();
+  await turnOf(2);
   connection.send(new Uint8Array(1));
   await Promise.resolve(); // the first frames of the pass have left
   for (const length of [10, MIB, 10, MIB]) connection.send(new Uint8Array(length));
@@ -53,10 +60,12 @@ it('large frames of one turn leave at its end, in one write', async () => {
 });
 
 it.each([
-  ['4 MiB', {}, [0, 0, 0, 4]],
-  ['under TLS 1 MiB', { encrypted: true }, [1, 1, 1, 1]],
-])('%s of large frames do not wait for the end of the turn', async (_, marks, frames) => {
-  const { socket, connection } = await connected({}, marks);
+  ['4 MiB', {}, {}, [0, 0, 0, 4]],
+  ['under TLS 1 MiB', {}, { encrypted: true }, [1, 1, 1, 1]],
+  ['an eighth of the limit', { bufferedBytesMax: 16 * MIB }, {}, [0, 2, 2, 4]],
+])('%s of a stream does not wait for the end of the turn', async (_, options, marks, frames) => {
+  const { socket, connection, turnOf } = await connected(options, marks);
+  await turnOf(2);
   const given = [1, 2, 3, 4].map(() => {
     connection.send(new Uint8Array(MIB));
     return socket.writableLength;
@@ -64,23 +73,25 @@ it.each([
   expect(given).toEqual(frames.map((count) => count * (MIB + 4)));
 });
 
-it('small frames of a later turn are not gathered', async () => {
-  const { socket, connection, take } = await connected();
-  connection.send(new Uint8Array(70_000));
-  await take(0);
+it.each([
+  { turns: [] }, { turns: [1, 1] }, { turns: [2, 1] },
+])('after turns of $turns large frames, the next leaves at once', async ({ turns }) => {
+  const { connection, turnOf } = await connected();
+  for (const frames of turns) await turnOf(frames);
+  connection.send(new Uint8Array(LARGE));
+  expect(connection.bufferedBytes).toBe(0);
+});
+
+it('small frames are not gathered after a stream', async () => {
+  const { socket, connection, turnOf } = await connected();
+  await turnOf(2);
   for (let count = 0; count < 100; count += 1) connection.send(new Uint8Array(10_000));
   expect(socket.writableLength).toBeGreaterThan(0);
 });
 
-it('no frame is refused because those before it are gathered', async () => {
-  const { connection } = await connected({ frameBytesMax: 70_000, bufferedBytesMax: 100_000 });
-  connection.send(new Uint8Array(70_000));
-  expect(() => connection.send(new Uint8Array(70_000))).not.toThrow();
-});
-
 it.each([
-  [1.5 * MIB, false],
-  [0.25 * MIB, true],
+  [MIB, false],
+  [0.125 * MIB, true],
 ])('a close whose peer takes %i bytes of a larger write in its time ends it: %s', async (
   bytes, isEnded,
 ) => {

@@ -1,15 +1,14 @@
 /**
  * A connection over a socket. In a pass of the event loop the first small frames leave with the
  * turn that sends them, all others together at the end of the pass; the socket is given the next
- * bytes as it hands over the last. The large frames of a turn leave together at its end: after a
- * copy of a megabyte no code is in the cache any more (decision 0074).
+ * bytes as it hands over the last. While turns send several large frames each, those of one leave
+ * together at its end: after a copy of a megabyte no code is in the cache (decision 0074).
  *
  * Invariants: (1) the socket's one `close` event is the only caller of `onClose`; (2) the first
  * reason to end is the one that is told.
  */
 import type { Socket } from 'node:net';
 
-import { isBytes } from '../bytes.js';
 import type { Connection, ConnectionHandler } from '../contract.js';
 import { FrameReader, FrameWriter, MARK } from './frames.js';
 import type { FramesEnd } from './frames.js';
@@ -22,10 +21,12 @@ import {
 
 /** Of small frames, what waits for the end of a pass at most. */
 const PASS_BYTES = 65_536;
-/** A peer that takes so much in `closeTimeoutMs` is waited for. */
-const PROGRESS_BYTES = 1_048_576;
+/** Progress within one write. Half of what a peer must take: the kernel takes bytes in steps. */
+const PROGRESS_BYTES = 524_288;
 /** What the socket has at once at least. Of TLS only whole writes are seen to be taken. */
-const SOCKET_BYTES = Object.freeze({ plain: 4 * PROGRESS_BYTES, encrypted: PROGRESS_BYTES });
+const SOCKET_BYTES = Object.freeze({ plain: 4 * 1_048_576, encrypted: 1_048_576 });
+/** Of `bufferedBytesMax`, so much is gathered at most: a write counts in full until it is over. */
+const GATHERED_PART = 1 / 8;
 const TRANSFERRED = 'the buffer of a frame was transferred before that was sent';
 
 /** See the file's header. */
@@ -36,9 +37,12 @@ export class StreamConnection implements Connection {
   readonly #options: Required<SocketTransportOptions>;
   readonly #writer = new FrameWriter();
   readonly #socketBytes: number;
+  readonly #gatheredBytes: number;
   #flushIsDue = false;
-  /** A large frame waits for the end of the turn. */
-  #isGathering = false;
+  /** Of this turn. */
+  #largeFrames = 0;
+  /** The last turn that had any had several. */
+  #isStreaming = false;
   #isHurried = false;
   /** Neither end sends frames any more; `cause` is for `onClose`. */
   #ending: { readonly cause: Error | undefined } | undefined;
@@ -56,6 +60,7 @@ export class StreamConnection implements Connection {
     this.remote = remote;
     this.#options = options;
     this.#socketBytes = SOCKET_BYTES['encrypted' in socket ? 'encrypted' : 'plain'];
+    this.#gatheredBytes = Math.min(this.#socketBytes, options.bufferedBytesMax * GATHERED_PART);
     socket.on('error', (error) => {
       this.#error ??= error;
       socket.destroy(); // what TLS finds wrong does not end the socket
@@ -91,15 +96,12 @@ export class StreamConnection implements Connection {
 
   send(frame: Uint8Array): void {
     if (this.#ending !== undefined || this.#socket.destroyed) throw connectionClosed(this.remote);
-    // What is gathered must not be the reason for a refusal.
-    if (this.#isGathering && this.#isFullWith(frame)) this.#flush();
     requireRoom(frame, this.bufferedBytes, this.#options);
     this.#writer.add(frame);
-    if (frame.length >= PASS_BYTES && !this.#isGathering) {
-      this.#isGathering = true;
-      void Promise.resolve().then(this.#endGathering);
-    }
-    if (this.#writer.bytes >= (this.#isGathering ? this.#socketBytes : PASS_BYTES)) this.#flush();
+    if (frame.length >= PASS_BYTES && (this.#largeFrames += 1) === 1)
+      void Promise.resolve().then(this.#endLargeTurn);
+    const isGathering = this.#isStreaming && this.#largeFrames > 0;
+    if (this.#writer.bytes >= (isGathering ? this.#gatheredBytes : PASS_BYTES)) this.#flush();
     if (this.#flushIsDue) return;
     this.#flushIsDue = true;
     void Promise.resolve().then(this.#endTurn);
@@ -114,12 +116,9 @@ export class StreamConnection implements Connection {
     this.#isHurried = true;
   }
 
-  #isFullWith(frame: Uint8Array): boolean {
-    return isBytes(frame) && this.bufferedBytes + frame.length > this.#options.bufferedBytesMax;
-  }
-
-  readonly #endGathering = (): void => {
-    this.#isGathering = false;
+  readonly #endLargeTurn = (): void => {
+    this.#isStreaming = this.#largeFrames > 1;
+    this.#largeFrames = 0;
     this.#endTurn();
   };
 

@@ -143,6 +143,12 @@ export class MessageLinks<Message> {
     }
   }
 
+  /** Whether a connection to where a peer is now was made, and has not ended or fallen silent. */
+  isConnected(peer: string): boolean {
+    const link = this.#links.get(peer);
+    return link?.connection !== undefined && link.address === this.#parts.addressOf(peer);
+  }
+
   /** Closes the connection to a peer, if there is one: the next message makes another. */
   hangUp(peer: string): void {
     const connection = this.#links.get(peer)?.connection;

@@ -499,9 +499,19 @@ it('a load that the others would refuse is not reported, and costs no connection
   expect(a?.nodes()[1]).toMatchObject({ state: 'alive', load: undefined });
 });
 
-it('QUORUM-BOUND-1: the call of a voter whom the leader does not hear is rejected', async () => {
-  const { machines, nodes: [, b] } = await started(['a', 'b', 'c']);
+it('ROUTE-1: a node that is cut off from the leader alone stays, with its leases', async () => {
+  const { machines, nodes: [a, b] } = await started(['a', 'b', 'c']);
+  const lease = await machines.pass(b.consensus.lease('turn'));
   machines.network.cut('b', 'a');
+  await machines.time.run(60_000);
+  expect([lease.isHeld(), a.nodes().length]).toEqual([true, 3]);
+  await machines.pass(b.leave(), 6_000);
+  expect(a.nodes().map(({ id }) => id)).toEqual(['a', 'c']);
+});
+
+it('QUORUM-BOUND-1: the call of a voter whom nobody hears is rejected', async () => {
+  const { machines, nodes: [, b] } = await started(['a', 'b', 'c']);
+  for (const other of 'ac') machines.network.cut('b', other);
   await expect(machines.pass(b.consensus.propose(Uint8Array.of(1)), 20_000)).rejects
     .toMatchObject({ code: 'DISTRIBUTION_NO_QUORUM' });
 });

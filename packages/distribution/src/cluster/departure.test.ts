@@ -122,13 +122,13 @@ it('CARETAKER-4: the last member is waited for, also if it is suspect', async ()
   await machines.pass(b.consensus.read());
 });
 
-it('QUORUM-BOUND-1: calls of an observer fail only if it cannot reach the leader', async () => {
+it('QUORUM-BOUND-1: calls of an observer fail only if nobody passes them on', async () => {
   const { machines, nodes: [a, , , d] } = await started([...'abcd'], { votersMax: 3 });
   const held = await machines.pass(a.consensus.lease('turn'));
   const next = d.consensus.lease('turn');
   await machines.time.run(20_000);
   await machines.pass(Promise.all([held.release(), next]));
-  machines.network.cut('d', 'a');
+  for (const voter of 'abc') machines.network.cut('d', voter);
   await expect(machines.pass(d.leave(), 17_000)).rejects.toMatchObject(NO_QUORUM);
 });
 

@@ -8,11 +8,11 @@ import type { MemberChange } from '../contract.js';
 import type { RaftMessage, RaftStatus } from './contract.js';
 import { commandForm, entryForm, snapshotForm } from './forms.js';
 import { inParts } from './in-parts.js';
+import type { MessageOf } from './messages.js';
 import { raftNodeDefaults } from './options.js';
 
-/** Raft's messages, and what a leader is asked for. */
-export type GroupMessage =
-  | RaftMessage
+/** What a leader is asked for, beside reads. */
+export type Call =
   /** Commands of the group's, each encoded as it will be in the log. */
   | { readonly kind: 'submit'; readonly to: string; readonly commands: readonly Uint8Array[] }
   | {
@@ -22,6 +22,16 @@ export type GroupMessage =
       /** Up to where its sender has applied the log, and found it not done. */
       readonly index: number;
     };
+
+/** A message on a detour (ROUTE-1): `to` is first `via`, then whom the message is for. */
+export interface Relay {
+  readonly kind: 'relay';
+  readonly to: string;
+  readonly via: string;
+  readonly message: Call | MessageOf<'read' | 'readReply'>;
+}
+
+export type GroupMessage = RaftMessage | Call | Relay;
 
 /**
  * A heartbeat, or the answer to one, of round 0: it vouches for no entry, no read and no order, so
@@ -47,7 +57,7 @@ export function submitsOf(
   to: string,
   commands: readonly Uint8Array[],
   transport: Transport,
-): readonly GroupMessage[] {
+): readonly Call[] {
   return inParts(commands, ({ length }) => length, partBytesOf(transport))
     .map((part) => ({ kind: 'submit', to, commands: part }));
 }
@@ -60,6 +70,13 @@ const changeForm: Form<MemberChange> = {
     text.write(to, 'add' in change ? change.add : change.remove);
   },
   read: (from) => (flag.read(from) ? { add: text.read(from) } : { remove: text.read(from) }),
+};
+
+const RELAYED = {
+  read: { ...RAFT, read: count },
+  readReply: { ...RAFT, read: count, index: count },
+  submit: { to: text, commands: listOf(bytes) },
+  change: { to: text, change: changeForm, index: count },
 };
 
 const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
@@ -76,15 +93,13 @@ const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
   committed: { ...RAFT, committed: count },
   snapshot: { ...RAFT, snapshot: snapshotForm },
   timeoutNow: RAFT,
-  read: { ...RAFT, read: count },
-  readReply: { ...RAFT, read: count, index: count },
   fetch: { ...RAFT, index: count, waits: flag },
   fetched: {
     ...RAFT, snapshot: optional(snapshotForm), entries: listOf(entryForm), leader: optional(text),
     committed: count,
   },
-  submit: { to: text, commands: listOf(bytes) },
-  change: { to: text, change: changeForm, index: count },
+  ...RELAYED,
+  relay: { to: text, via: text, message: oneOf<Relay['message']>(RELAYED) },
 });
 
 export function encodeMessage(message: GroupMessage, to?: ByteWriter): Uint8Array {
@@ -98,6 +113,11 @@ export function encodeMessage(message: GroupMessage, to?: ByteWriter): Uint8Arra
  */
 export function decodeMessage(frame: Uint8Array): GroupMessage {
   const message = decode(messageForm, frame);
-  if (message.kind === 'submit') for (const each of message.commands) decode(commandForm, each);
+  const content = contentOf(message);
+  if (content.kind === 'submit') for (const each of content.commands) decode(commandForm, each);
   return message;
+}
+
+export function contentOf(message: GroupMessage): RaftMessage | Call {
+  return message.kind === 'relay' ? message.message : message;
 }

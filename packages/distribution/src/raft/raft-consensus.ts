@@ -34,8 +34,8 @@ import { RaftNode } from './raft-node.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
 import { nodeOptionsOf } from './raft-options.js';
 import { Reads } from './reads.js';
+import { Route } from './route.js';
 import { lossBy, scrutinised } from './scrutiny.js';
-import { Source } from './source.js';
 import type { Content } from './submissions.js';
 import { Submissions } from './submissions.js';
 import { Trickle } from './trickle.js';
@@ -61,7 +61,7 @@ export class RaftConsensus implements Consensus {
   #configuration: Configuration;
   #applied = 0;
   readonly #reads: Reads;
-  readonly #source: Source;
+  readonly #route: Route;
   readonly #trickle: Trickle;
   readonly #changes = new Changes();
   readonly #electorate: Electorate;
@@ -84,7 +84,6 @@ export class RaftConsensus implements Consensus {
     // A leader may yet answer reads of earlier starts: their numbers are far from these.
     const lastRead = random.fork(`reads of boot ${boot}`).u32() * 2 ** 20;
     this.#reads = new Reads(lastRead, options.pendingMax);
-    this.#source = new Source({ id, random: random.fork('source'), contacts: options.contacts });
     this.#trickle = new Trickle(options);
     this.#electorate = new Electorate(id, options.isAlive);
     this.#held = new HeldLeases(clock, (ticket, epoch) => this.#submissions.grant(ticket, epoch));
@@ -102,13 +101,14 @@ export class RaftConsensus implements Consensus {
         pauseMs: options.tickMs, to: (peer) => noticeOf(id, peer, this.#node.status), is: isNotice,
       },
     });
+    this.#route = new Route(options, this.#node, this.#links);
     this.#driver = new RaftDriver({
       node: this.#node,
       store,
       witness: options.witness,
       snapshotBytes: options.snapshotBytes,
       snapshotEntries: options.snapshotEntries,
-      send: (message) => this.#links.send(message.to, message),
+      send: (message) => this.#route.send(message),
       apply: (entries) => this.#applyAll(entries),
       restore: (snapshot) => this.#restore(snapshot),
       confirmed: ({ read, index }) => this.#reads.confirm(read, index, this.#applied),
@@ -184,7 +184,9 @@ export class RaftConsensus implements Consensus {
   }
 
   status(): ConsensusStatus {
-    const { role, leader } = this.#node.status;
+    const { leader } = this.#route;
+    const own = this.#node.status.role;
+    const role = own === 'candidate' && leader !== undefined ? 'follower' : own; // on a detour
     return { role, leader, committedIndex: this.#history.length, committedEntry: this.#applied };
   }
 
@@ -202,11 +204,10 @@ export class RaftConsensus implements Consensus {
     this.#tickAtMs = (nowMs - this.#tickAtMs < tickMs ? this.#tickAtMs : nowMs) + tickMs;
     this.#timer = timers.after(this.#tickAtMs - nowMs, () => this.#tick());
     this.#node.tick();
-    this.#submissions.tick();
-    this.#source.tick();
+    this.#submissions.tick(this.#route.tick(this.#isWaiting));
     const hasClaims = this.#held.size > 0 || this.#submissions.hasClaims;
     if (hasClaims && nowMs >= this.#renewalMs + leaseMs / RENEWALS) this.#renew(nowMs);
-    const { role, leader } = this.#node.status;
+    const { role } = this.#node.status;
     if (role !== 'leader') this.#leaseWatch.clear();
     else for (const expiry of this.#leaseWatch.expired(this.#state.claimants(), nowMs)) {
       attempt(() => this.#node.propose(encode(commandForm, expiry)));
@@ -215,7 +216,7 @@ export class RaftConsensus implements Consensus {
     this.#electorate.tick(this.#node.status);
     if (role === 'leader') this.#reconfigure(this.#electorate.promotion(this.#configuration));
     for (const change of this.#changes.waiting) this.#requestChange(change);
-    for (const read of this.#reads.tick(leader)) this.#ask(read);
+    for (const read of this.#reads.tick(this.#route.leader)) this.#ask(read);
     this.#work();
   }
 
@@ -241,43 +242,38 @@ export class RaftConsensus implements Consensus {
     // A reaction, since Node gives each call of queueMicrotask a context of its own.
     void Promise.resolve().then(() => {
       this.#isDue = false;
-      const { role, leader } = this.#node.status;
+      const { leader } = this.#route;
       const { id, earlierBoots, joinedEntry } = this.#options;
       // Its first command would pass on the leases of another disk, whose node may still run.
       const isFree = this.#applied >= joinedEntry && !this.#state.hasClaims(id, earlierBoots);
       if (leader !== undefined && isFree) this.#pass(leader, this.#submissions.due(leader));
       this.#ask(this.#reads.take());
-      if (leader === undefined || role === 'observer') this.#fetch();
+      if (this.#route.isUnfed) this.#route.fetch(this.members(), this.#isWaiting);
       this.#driver.work();
     });
   }
 
-  /** Gets the log from another node where no leader sends it. */
-  #fetch(): void {
-    const isWaiting =
-      this.#submissions.isWaiting || this.#reads.size + this.#changes.waiting.length > 0;
-    const source = this.#source.next(this.members(), isWaiting);
-    if (source !== undefined) this.#node.fetch(source, isWaiting);
+  get #isWaiting(): boolean {
+    return this.#submissions.isWaiting || this.#reads.size + this.#changes.waiting.length > 0;
   }
 
   #pass(leader: string, commands: readonly Uint8Array[]): void {
     if (commands.length === 0) return;
     const { id, transport } = this.#options;
     if (leader === id) for (const command of commands) attempt(() => this.#node.propose(command));
-    else for (const each of submitsOf(leader, commands, transport)) this.#links.send(leader, each);
+    else for (const each of submitsOf(leader, commands, transport)) this.#route.call(each);
   }
 
   #ask(read: number | undefined): void {
-    if (read === undefined || this.#node.status.leader === undefined) return;
-    attempt(() => this.#node.read(read));
+    if (read !== undefined) this.#route.read(read, this.#reads.isOverdue(read));
   }
 
   /** One from before the last change may be done and undone: who still waits asks again. */
   #requestChange(change: MemberChange, index = this.#applied): void {
-    const { role, leader: to } = this.#node.status;
-    if (index < this.#node.log.latest.index) return;
-    if (role === 'leader') this.#reconfigure(this.#electorate.after(this.#configuration, change));
-    else if (to !== undefined) this.#links.send(to, { kind: 'change', to, change, index });
+    const to = this.#route.leader;
+    if (index < this.#node.log.latest.index || to === undefined) return;
+    if (to !== this.#options.id) this.#route.call({ kind: 'change', to, change, index });
+    else this.#reconfigure(this.#electorate.after(this.#configuration, change));
   }
 
   #reconfigure(next: Configuration | undefined): void {
@@ -285,10 +281,14 @@ export class RaftConsensus implements Consensus {
     this.#work();
   }
 
-  #receive(message: GroupMessage): void {
+  /** @param via who has passed it on */
+  #receive(message: GroupMessage, via?: string): void {
     if (message.to !== this.#options.id || this.#stopped !== undefined) return;
-    if (message.kind === 'change') this.#requestChange(message.change, message.index);
-    else if (message.kind !== 'submit') this.#step(message);
+    if (message.kind === 'relay') {
+      if (message.message.to === message.to) this.#receive(message.message, message.via);
+      else this.#route.passOn(message);
+    } else if (message.kind === 'change') this.#requestChange(message.change, message.index);
+    else if (message.kind !== 'submit') this.#step(message, via);
     else if (this.#node.status.role === 'leader') {
       this.#node.announce(); // its sender is not to be spared what it waits for
       this.#pass(this.#options.id, message.commands);
@@ -296,15 +296,12 @@ export class RaftConsensus implements Consensus {
     this.#work();
   }
 
-  #step(message: RaftMessage): void {
+  #step(message: RaftMessage, via: string | undefined): void {
     const loss = lossBy(message, this.#node);
     if (loss !== undefined) return this.#end(loss);
     if (this.#trickle.passes(message)) this.#node.step(message);
     this.#electorate.hear(message);
-    if (isNotice(message)) this.#source.coming(message.from, message.kind === 'heartbeat');
-    if (message.kind !== 'fetched') return;
-    const hasMore = message.committed > this.#node.status.committed;
-    this.#source.answered(message.from, message.leader !== undefined, hasMore);
+    this.#route.hear(message, via);
   }
 
   #applyAll(entries: readonly Entry[]): void {

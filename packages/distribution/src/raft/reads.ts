@@ -54,6 +54,12 @@ export class Reads {
     return due;
   }
 
+  /** Whether a read has been repeated in vain. It is so at every other repetition from then on. */
+  isOverdue(read: number): boolean {
+    const ticks = this.#reads.get(read)?.ticks ?? 0;
+    return ticks > 0 && ticks % (2 * PAUSE_TICKS_MAX) === 0;
+  }
+
   /** @throws DistributionError DISTRIBUTION_READS_FULL */
   add(caller: Waiter<void>): void {
     if (this.#calls >= this.#max) {

@@ -14,6 +14,7 @@ import { isVoter } from './configuration.js';
 import type { Entry, RaftMessage, Snapshot } from './contract.js';
 import { commandForm, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
+import { contentOf } from './group-message.js';
 import { isLeaders } from './messages.js';
 import type { MessageOf } from './messages.js';
 import type { RaftNode } from './raft-node.js';
@@ -23,8 +24,9 @@ const TERMS_AHEAD_MAX = 2 ** 32;
 
 /** SCRUTINY-1. @throws RuntimeError RUNTIME_CODEC_MALFORMED */
 export function scrutinised(message: GroupMessage, node: RaftNode): GroupMessage {
-  if (!('term' in message) || message.to !== node.id || isPossible(message, node)) return message;
-  throw new RuntimeError('RUNTIME_CODEC_MALFORMED', `no member sends such a ${message.kind}`);
+  const content = contentOf(message);
+  if (!('term' in content) || content.to !== node.id || isPossible(content, node)) return message;
+  throw new RuntimeError('RUNTIME_CODEC_MALFORMED', `no member sends such a ${content.kind}`);
 }
 
 /** SCRUTINY-2: why the node must stop, if a scrutinised message says so. */

@@ -51,6 +51,15 @@ it('asks another when one is silent or knows no leader, any node if it knows no 
   expect(asked.size).toBe(0);
 });
 
+it('does not ask a silent one twice in a row, which may be the leader behind a cut', () => {
+  const { source, pass } = sourceOf(['a', 'b']);
+  const asked = Array.from({ length: 20 }, () => {
+    pass(10);
+    return source.next(MEMBERS, true);
+  });
+  expect(asked.join('')).toMatch(/^(ab)+$|^(ba)+$/);
+});
+
 it('SOURCE-1: asks any node after each fourth answer without a leader', () => {
   const { source } = sourceOf(['a', ...Array.from({ length: 1_000 }, (_, n) => `other ${n}`)]);
   const areMembers = Array.from({ length: 10 }, () => {

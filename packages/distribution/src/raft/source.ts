@@ -62,7 +62,10 @@ export class Source {
     const choice = knownMembers.length > 0 && !isInDoubt ? knownMembers : known;
     if (choice.length === 0) return undefined;
     const isKept = this.#isAnswered && this.#asked !== undefined && choice.includes(this.#asked);
-    if (!isKept) this.#asked = choice[this.#parts.random.below(choice.length)];
+    if (!isKept) {
+      const others = choice.length > 1 ? choice.filter((id) => id !== this.#asked) : choice;
+      this.#asked = others[this.#parts.random.below(others.length)];
+    }
     this.#isAnswered = false;
     this.#ticks = 0;
     return this.#asked;

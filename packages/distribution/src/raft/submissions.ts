@@ -192,11 +192,12 @@ export class Submissions {
     return this.#window.isDue;
   }
 
-  tick(): void {
+  /** @param isInDoubt what is on its way may be lost, so there is no patience with it */
+  tick(isInDoubt = false): void {
     const { tickMs, leaseMs } = this.#options;
     const patience = Math.min(PATIENCE_TICKS, leaseMs / LEASE_PATIENCES / tickMs);
     this.#ticks += 1;
-    if (this.#ticks < patience || this.#leader === undefined) return;
+    if ((this.#ticks < patience && !isInDoubt) || this.#leader === undefined) return;
     this.#ticks = 0;
     const undone = this.#undone();
     const bytes = undone.reduce((sum, { command }) => sum + command.length, 0);

@@ -186,7 +186,7 @@ export class RaftConsensus implements Consensus {
   status(): ConsensusStatus {
     const { leader } = this.#route;
     const own = this.#node.status.role;
-    const role = own === 'candidate' && leader !== undefined ? 'follower' : own; // on a detour
+    const role = own === 'candidate' && leader !== undefined ? 'follower' : own; // in vain
     return { role, leader, committedIndex: this.#history.length, committedEntry: this.#applied };
   }
 
@@ -212,7 +212,7 @@ export class RaftConsensus implements Consensus {
     else for (const expiry of this.#leaseWatch.expired(this.#state.claimants(), nowMs)) {
       attempt(() => this.#node.propose(encode(commandForm, expiry)));
     }
-    this.#trickle.tick(role);
+    this.#node.doubt(this.#trickle.tick(this.#node.status));
     this.#electorate.tick(this.#node.status);
     if (role === 'leader') this.#reconfigure(this.#electorate.promotion(this.#configuration));
     for (const change of this.#changes.waiting) this.#requestChange(change);
@@ -299,7 +299,8 @@ export class RaftConsensus implements Consensus {
   #step(message: RaftMessage, via: string | undefined): void {
     const loss = lossBy(message, this.#node);
     if (loss !== undefined) return this.#end(loss);
-    if (this.#trickle.passes(message)) this.#node.step(message);
+    this.#node.step(message);
+    this.#trickle.hear(message);
     this.#electorate.hear(message);
     this.#route.hear(message, via);
   }

@@ -1,3 +1,4 @@
+import { seededRandom } from '@ganglion/runtime';
 import { describe, expect, it } from 'vitest';
 import { earlierTermScene } from '../fixtures/raft-scenes.js';
 import { among, RaftWire } from '../fixtures/raft-wire.js';
@@ -28,6 +29,36 @@ describe('CLUSTER-C7: elections', () => {
     expect(wire.node('a').status).toMatchObject({ role: 'leader', term });
     wire.tick('a', 1);
     expect(wire.node('c').status).toMatchObject({ leader: 'a', term });
+  });
+
+  it('RAFT-6: a voter that doubts alone follows on; a majority of them elects another', () => {
+    const wire = new RaftWire(RaftNode, THREE, { random: seededRandom(1) });
+    wire.elect('a');
+    const doubt = (...ids: string[]): void => {
+      for (let ticks = 0; ticks < 50 && wire.node('a').status.role === 'leader'; ticks += 1) {
+        for (const id of THREE) wire.node(id).doubt(ids.includes(id));
+        for (const id of THREE) wire.tick(id, 1);
+      }
+    };
+    doubt('a', 'b');
+    wire.node('a').propose(Uint8Array.of(1));
+    wire.tick('a', 2);
+    expect(wire.node('b').status).toMatchObject({ term: 1, leader: 'a', committed: 2 });
+    doubt('b', 'c');
+    expect(wire.node('a').status).toMatchObject({ term: 2, role: 'follower' });
+  });
+
+  it('RAFT-6: a doubt ends with its term, and a candidate has none', () => {
+    const node = led().node('b');
+    node.doubt(true);
+    node.step({ kind: 'timeoutNow', from: 'a', to: 'b', term: 1 });
+    const beat = { kind: 'heartbeat', from: 'c', to: 'b', committed: 0, round: 1 } as const;
+    node.step({ ...beat, term: 2 });
+    expect(node.status.role).toBe('follower');
+    node.step({ kind: 'timeoutNow', from: 'c', to: 'b', term: 2 });
+    node.doubt(true);
+    node.step({ ...beat, term: 3 });
+    expect(node.status.role).toBe('follower');
   });
 
   it('voters stand in turns when their leader is silent, and draw no time for it', () => {

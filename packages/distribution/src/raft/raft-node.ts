@@ -10,6 +10,7 @@
  *   only about the leader; a member believes only the leader itself.
  * RAFT-5: of two that ask at once whether they would win, the one with the higher id gives way. Far
  *   apart, both would else be told yes, and split the vote time after time.
+ * RAFT-6: who doubts its leader follows it still, but asks and votes as if there were none.
  */
 import assert from 'node:assert/strict';
 import { DistributionError } from '../errors.js';
@@ -21,6 +22,7 @@ import type {
   ConfirmedRead, HardState, Letter, RaftMessage, RaftStatus, Ready, Snapshot, StoredState,
 } from './contract.js';
 import { Fetches } from './fetches.js';
+import { takeEntries, takeSnapshot } from './follower.js';
 import { Leader } from './leader.js';
 import type { MessageOf } from './messages.js';
 import { answerToStale, byUrgency, isLeaders } from './messages.js';
@@ -39,6 +41,7 @@ export class RaftNode {
   #leaderId: string | undefined;
   #leader: Leader | undefined;
   #election: Election | undefined;
+  #doubtedTerm: number | undefined;
   readonly #silence: Silence;
   readonly #fetches: Fetches;
   #outbox: RaftMessage[] = [];
@@ -86,6 +89,15 @@ export class RaftNode {
     if (!this.#silence.isOver(heirs.indexOf(this.id))) return;
     if (this.#log.mayLead(this.#options)) this.#stand(true);
     else this.#leaderId = undefined;
+  }
+
+  /** Says at each tick whether the leader of this term is in doubt (RAFT-6). */
+  doubt(isDoubted: boolean): void {
+    const { electionTicks, random } = this.#options;
+    const isFollowing = this.#leaderId !== undefined && this.#leader === undefined;
+    this.#doubtedTerm = isDoubted && isFollowing ? this.#hardState.term : undefined;
+    const mayAsk = this.#isDoubting && this.#log.mayLead(this.#options);
+    if (mayAsk && random.below(electionTicks) === 0) this.#campaign(true, false);
   }
 
   /**
@@ -210,7 +222,8 @@ export class RaftNode {
       case 'voteReply':
         return this.#countVote(message);
       case 'append':
-        return this.#append(message);
+        this.#hear(message.from);
+        return this.#send(takeEntries(this.#log, message));
       case 'heartbeat':
         this.#hear(message.from);
         this.#log.commitTo(message.committed);
@@ -218,7 +231,9 @@ export class RaftNode {
       case 'committed':
         return this.#log.commitTo(message.committed);
       case 'snapshot':
-        return this.#restore(message);
+        this.#hear(message.from);
+        this.#take(message.snapshot);
+        return this.#send({ kind: 'appended', to: message.from, index: this.#log.committed });
       case 'timeoutNow':
         return this.#log.mayLead(this.#options) ? this.#stand(false, true) : undefined;
       case 'readReply':
@@ -280,37 +295,18 @@ export class RaftNode {
     this.#closeElection(false);
   }
 
-  #append({ from, previousIndex, previousTerm, entries, committed }: MessageOf<'append'>): void {
-    this.#hear(from);
-    if (this.#log.merge({ index: previousIndex, term: previousTerm }, entries)) {
-      const index = previousIndex + entries.length;
-      this.#log.commitTo(Math.min(committed, index));
-      this.#send({ kind: 'appended', to: from, index });
-      return;
-    }
-    const { index, term: indexTerm } = this.#log.lastOfTerm(previousIndex, previousTerm);
-    this.#send({ kind: 'refused', to: from, previousIndex, index, indexTerm });
-  }
-
-  #restore({ from, snapshot }: MessageOf<'snapshot'>): void {
-    this.#hear(from);
-    this.#take(snapshot);
-    this.#send({ kind: 'appended', to: from, index: this.#log.committed });
-  }
-
   #take(snapshot: Snapshot): void {
-    const { index, term } = snapshot;
-    if (this.#log.termOf(index) === term) this.#log.commitTo(index);
-    else if (index > this.#log.committed) {
-      this.#log.restore(snapshot);
-      this.#received = snapshot;
-    }
+    if (takeSnapshot(this.#log, snapshot)) this.#received = snapshot;
   }
 
   #stand(pre: boolean, transfer = false): void {
     this.#silence.draw();
     this.#leaderId = undefined;
     if (!pre) this.#hardState = { term: this.#hardState.term + 1, vote: this.id };
+    this.#campaign(pre, transfer);
+  }
+
+  #campaign(pre: boolean, transfer: boolean): void {
     this.#election = { pre, votes: new Map([[this.id, true]]) };
     this.#closeElection(transfer);
     if (this.#election?.pre !== pre) return;
@@ -359,7 +355,7 @@ export class RaftNode {
   #hear(leader: string): void {
     if (this.#leader !== undefined) assert.fail(`${leader} and ${this.id} lead in one term`);
     this.#leaderId = leader;
-    this.#election = undefined;
+    if (!this.#isDoubting) this.#election = undefined;
     this.#silence.end();
   }
 
@@ -390,7 +386,12 @@ export class RaftNode {
   }
 
   #isLed(): boolean {
-    return this.#leader !== undefined || (this.#leaderId !== undefined && !this.#silence.isLong);
+    const isTrusted = this.#leaderId !== undefined && !this.#silence.isLong && !this.#isDoubting;
+    return this.#leader !== undefined || isTrusted;
+  }
+
+  get #isDoubting(): boolean {
+    return this.#doubtedTerm === this.#hardState.term;
   }
 
   #isMember(): boolean {

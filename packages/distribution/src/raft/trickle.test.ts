@@ -2,52 +2,68 @@ import { expect, it } from 'vitest';
 import type { RaftStatus } from './contract.js';
 import { Trickle } from './trickle.js';
 
+/** A lease of 20 ticks, whose first leader the voter has just met. */
 function scene() {
-  const trickle = new Trickle({ tickMs: 1_000, leaseMs: 10_000 });
-  const hear = (term: number, round = 0): boolean =>
-    trickle.passes({ kind: 'heartbeat', from: 'a', to: 'b', committed: 0, term, round });
-  /** Whether a notice passes after so many seconds. */
-  const after = (seconds: number, term: number, role: RaftStatus['role'] = 'follower'): boolean => {
-    for (let tick = 0; tick < seconds; tick += 1) trickle.tick(role);
-    return hear(term);
+  const trickle = new Trickle({ tickMs: 1_000, leaseMs: 20_000 });
+  let status: RaftStatus = { role: 'follower', term: 1, leader: 'a', committed: 0, lastIndex: 0 };
+  const beat = (round: number, term = status.term): void =>
+    trickle.hear({ kind: 'heartbeat', from: 'a', to: 'b', committed: 0, term, round });
+  /** For each tick `!` if it doubts, else `.`; a heartbeat of that round comes before each. */
+  const pass = (ticks: number, round: number, change: Partial<RaftStatus> = {}): string => {
+    status = { ...status, ...change };
+    return Array.from({ length: ticks }, () => {
+      beat(round);
+      return trickle.tick(status) ? '!' : '.';
+    }).join('');
   };
-  return { hear, after };
+  pass(1, 1);
+  return { beat, pass };
 }
 
-it('TRICKLE-1: notices count for half a lease after a heartbeat, or after a term began', () => {
-  const { hear, after } = scene();
-  expect([after(99, 1), after(4, 1), hear(1, 7), after(4, 1)]).not.toContain(false);
-  expect([after(1, 1), after(1, 1, 'candidate')]).toEqual([false, false]);
-  expect([hear(1, 8), after(1, 1)]).toEqual([true, true]);
+const [NOTICES, BEATS] = [0, 7];
+
+it('TRICKLE-1: notices count for half a lease, and the doubt lasts for a quarter more', () => {
+  const { pass } = scene();
+  expect(pass(8, NOTICES) + pass(1, BEATS)).toBe('.........');
+  expect(pass(10, NOTICES)).toBe('........!!');
+  expect(pass(2, NOTICES, { role: 'candidate' })).toBe('!!');
+  expect(pass(7, BEATS)).toBe('!!!!!..');
 });
 
-it('TRICKLE-1: who has no vote gains nothing by giving up', () => {
-  const { after } = scene();
-  expect([after(0, 1), after(99, 1, 'observer'), after(99, 1, 'learner')]).not.toContain(false);
+it('TRICKLE-1: the heartbeats of an earlier leader count for nothing', () => {
+  const { beat, pass } = scene();
+  expect(pass(10, NOTICES, { term: 2 })).toBe('..........');
+  beat(BEATS, 1);
+  expect(pass(1, NOTICES)).toBe('!');
 });
 
-it('TRICKLE-2: the next leader is given up on only ten minutes later', () => {
-  const { hear, after } = scene();
-  expect([after(0, 1), after(5, 1), after(0, 2)]).toEqual([true, false, true]);
-  expect([after(595, 2), after(4, 2), after(6, 2)]).toEqual([true, true, false]);
-  expect(hear(1), 'an earlier one is still to be told of its successor').toBe(true);
+it('TRICKLE-1: an entry may be uncommitted for a quarter of a lease, however many follow', () => {
+  const { pass } = scene();
+  for (let index = 1; index < 9; index += 1) {
+    expect(pass(4, BEATS, { committed: index - 1, lastIndex: index })).toBe('....');
+  }
+  const growing = [9, 10, 11, 12, 13, 14, 15]
+    .map((lastIndex) => pass(1, BEATS, { committed: 8, lastIndex }));
+  expect(growing.join('')).toBe('.....!!');
 });
 
-it('TRICKLE-2: so it is if a heartbeat of the last has come during the election', () => {
-  const { hear, after } = scene();
-  expect([after(0, 1), after(5, 1)]).toEqual([true, false]);
-  expect([hear(1, 7), after(1, 2), after(5, 2)]).not.toContain(false);
+it.for([
+  { role: 'observer' }, { role: 'learner' }, { role: 'leader' }, { leader: undefined },
+] as const)('TRICKLE-1: with %o there is no doubt, and that time does not count', (change) => {
+  const { pass } = scene();
+  expect(pass(30, NOTICES, { ...change, lastIndex: 1 })).not.toContain('!');
+  expect(pass(5, NOTICES, { role: 'follower', leader: 'a' })).toBe('....!');
 });
 
-it('TRICKLE-2: so it is if the next leader was this node', () => {
-  const { after } = scene();
-  expect([after(0, 1), after(5, 1)]).toEqual([true, false]);
-  expect([after(20, 1, 'leader'), after(0, 3), after(5, 3)]).not.toContain(false);
+it.for(['follower', 'leader'] as const)('TRICKLE-2: a %s of the next term rests', (role) => {
+  const { pass } = scene();
+  expect(pass(10, NOTICES) + pass(2, BEATS)).toBe('.........!!!');
+  expect(pass(20, NOTICES, { term: 2, role })).not.toContain('!');
+  expect(pass(600, NOTICES, { term: 3, role: 'follower' }).indexOf('!')).toBe(600 - 20 + 9);
 });
 
-it('TRICKLE-1, TRICKLE-2: who has given up alone follows again, and needs no rest', () => {
-  const { hear, after } = scene();
-  expect([after(0, 1), after(5, 1), after(4, 1), after(1, 1)]).toEqual([true, false, false, true]);
-  expect([after(5, 1), hear(1, 7)]).toEqual([false, true]);
-  expect([after(10, 2), after(5, 2)]).toEqual([true, false]);
+it('TRICKLE-2: who has doubted alone, a lease ago, needs no rest', () => {
+  const { pass } = scene();
+  expect(pass(10, NOTICES) + pass(19, BEATS)).toContain('!');
+  expect(pass(11, NOTICES, { term: 2 })).toBe('..........!');
 });

@@ -1,0 +1,68 @@
+import { seededRandom } from '@ganglion/runtime';
+import { SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
+import { expect, it, onTestFinished } from 'vitest';
+import type { Consensus, Lease } from '../contract.js';
+import { RaftMembers } from '../fixtures/raft-members.js';
+
+const STEP_MS = 50;
+const STEPS = 1_200;
+/** A line of 8 kB/s takes one copy of these commands at most. */
+const BYTES_PER_MS = 8;
+const COMMAND_BYTES = 300;
+
+interface Outcome {
+  readonly elections: number;
+  readonly isReplaced: boolean;
+  readonly areLeasesKept: boolean;
+  readonly committed: number;
+}
+
+/** For a minute a follower proposes small commands; all followers have leases. */
+async function run(ids: string, narrow: (role: string, at: number) => boolean): Promise<Outcome> {
+  const time = virtualTime();
+  const { clock, timers } = time;
+  const network = new SimulatedNetwork({ timers, random: seededRandom(1) });
+  const terms = new Set<number>();
+  const members = new RaftMembers({
+    founders: [...ids], clock, timers,
+    witness: { began: () => undefined, stepped: ({ term }) => void terms.add(term) },
+  });
+  onTestFinished(() => members.stopAll());
+  const all: Consensus[] = [];
+  for (const id of ids) all.push(await members.start(id, { transport: network.transport(id) }));
+  await time.run(3_000);
+  const followers = all.filter((member) => member.status().role === 'follower');
+  const leases: Lease[] = [];
+  followers.forEach((member, n) => void member.lease(`${n}`).then((lease) => leases.push(lease)));
+  await time.run(1_000);
+  all.forEach((member, at) => {
+    const isNarrow = narrow(member.status().role, followers.indexOf(member));
+    if (isNarrow) network.narrow(ids.charAt(at), BYTES_PER_MS);
+  });
+  const termsBefore = terms.size;
+  let areLeasesKept = leases.length === followers.length;
+  for (let step = 0; step < STEPS; step += 1) {
+    followers[0]?.propose(new Uint8Array(COMMAND_BYTES)).catch(() => undefined);
+    await time.run(STEP_MS);
+    areLeasesKept &&= leases.every((lease) => lease.isHeld());
+  }
+  return {
+    elections: terms.size - termsBefore,
+    isReplaced: followers.some((member) => member.status().role === 'leader'),
+    areLeasesKept,
+    committed: followers[0]?.status().committedIndex ?? 0,
+  };
+}
+
+it.for(['abc', 'abcde'])('TRICKLE-1: of %s, a leader on a narrow line is replaced', async (ids) => {
+  const outcome = await run(ids, (role) => role === 'leader');
+  expect(outcome).toMatchObject({ isReplaced: true, areLeasesKept: true, committed: STEPS });
+});
+
+it('RAFT-6: one follower on a narrow line takes the leader from nobody', async () => {
+  expect(await run('abc', (_, at) => at === 1)).toMatchObject({ elections: 0, committed: STEPS });
+});
+
+it('TRICKLE-2: where all lines are narrow, one other leader is tried', async () => {
+  expect(await run('abc', () => true)).toMatchObject({ elections: 1, isReplaced: true });
+});

@@ -49,6 +49,15 @@ const FAULTS = {
     await sleep(random.below(CUT_MS_MAX));
     for (const link of links) link.heal();
   },
+  /** From each other node in turn, so from the leader too: all go on meanwhile (ROUTE-1). */
+  async part(scene, node) {
+    for (const other of scene.nodes.filter((each) => each !== node)) {
+      const links = node.links.filter((link) => other.links.includes(link));
+      for (const link of links) link.cut();
+      await recovery(scene);
+      for (const link of links) link.heal();
+    }
+  },
   /** The kernel refuses each write to a file: with EFBIG, as ENOSPC would need a mount. */
   fill: (scene, node) =>
     end(scene, node, ({ pid }) => spawnSync('prlimit', [`--pid=${pid}`, '--fsize=0'])),

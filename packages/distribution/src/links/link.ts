@@ -148,7 +148,8 @@ export class Link {
     this.#recallRider();
     this.#close();
     this.#connection?.hurry?.();
-    if (this.#connection !== undefined && !isRead) {
+    // The close may have sent what was gathered, or have left bytes of its own.
+    if (!isRead && (this.#connection?.bufferedBytes ?? 0) > 0) {
       await new Promise<void>((resolve) => {
         this.#closed = resolve;
       });

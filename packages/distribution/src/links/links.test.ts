@@ -704,6 +704,32 @@ it('a stop hurries the close of a connection, however much that has yet to read'
   expect(lengths).toEqual([20_000]);
 });
 
+it('a stop does not wait for a connection that has read everything as it closed', async () => {
+  const { network, start, pass } = linkScene();
+  const inner = memoryTransport({ network });
+  const connect: Transport['connect'] = async (address, handler) => {
+    const connection = await inner.connect(address, handler);
+    const gathering = {
+      remote: address,
+      bufferedBytes: 1,
+      send: (frame: Uint8Array) => connection.send(frame),
+      close: () => void (gathering.bufferedBytes = 0),
+    };
+    return gathering;
+  };
+  const lengths: number[] = [];
+  const a = await start('a', {
+    transport: { ...watched(inner, { frames: 0 }), connect },
+    returned: (_to, { length }) => void lengths.push(length),
+  });
+  await listenMutely(network, 'b', () => undefined);
+  a.send('b', new Uint8Array(20_000));
+  await pass(10);
+  a.forget('b');
+  await pass(10);
+  expect(lengths).toEqual([20_000]);
+});
+
 it('an arrival is progress, although who hears of it sends the next frame', async () => {
   const { network, start, pass, told } = linkScene();
   const send = (): void => a.send('b', bytes('x'), new Uint8Array(1));

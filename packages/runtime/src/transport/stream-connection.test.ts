@@ -62,7 +62,7 @@ it('in a stream, the large frames of a turn leave at its end, in one write', asy
 it.each([
   ['4 MiB', {}, {}, [0, 0, 0, 4]],
   ['under TLS 1 MiB', {}, { encrypted: true }, [1, 1, 1, 1]],
-  ['an eighth of the limit', { bufferedBytesMax: 16 * MIB }, {}, [0, 2, 2, 4]],
+  ['an eighth of the limit', { bufferedBytesMax: 16 * MIB }, {}, [0, 2, 2, 2]],
 ])('%s of a stream does not wait for the end of the turn', async (_, options, marks, frames) => {
   const { socket, connection, turnOf } = await connected(options, marks);
   await turnOf(2);
@@ -80,6 +80,14 @@ it.each([
   for (const frames of turns) await turnOf(frames);
   connection.send(new Uint8Array(LARGE));
   expect(connection.bufferedBytes).toBe(0);
+});
+
+it('what is gathered is not the reason for a refusal', async () => {
+  const { connection, turnOf } = await connected({ bufferedBytesMax: MIB });
+  await turnOf(2);
+  connection.send(new Uint8Array(LARGE));
+  expect(connection.bufferedBytes).toBeGreaterThan(LARGE);
+  expect(() => connection.send(new Uint8Array(1_000_000))).not.toThrow();
 });
 
 it('small frames are not gathered after a stream', async () => {

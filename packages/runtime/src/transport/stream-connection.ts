@@ -9,6 +9,7 @@
  */
 import type { Socket } from 'node:net';
 
+import { isBytes } from '../bytes.js';
 import type { Connection, ConnectionHandler } from '../contract.js';
 import { FrameReader, FrameWriter, MARK } from './frames.js';
 import type { FramesEnd } from './frames.js';
@@ -23,8 +24,9 @@ import {
 const PASS_BYTES = 65_536;
 /** Progress within one write. Half of what a peer must take: the kernel takes bytes in steps. */
 const PROGRESS_BYTES = 524_288;
-/** What the socket has at once at least. Of TLS only whole writes are seen to be taken. */
-const SOCKET_BYTES = Object.freeze({ plain: 4 * 1_048_576, encrypted: 1_048_576 });
+/** What the socket is given at once. TLS has the least: only whole writes are seen to be taken. */
+const SOCKET_BYTES_MIN = 1_048_576;
+const SOCKET_BYTES_MAX = 4 * 1_048_576;
 /** Of `bufferedBytesMax`, so much is gathered at most: a write counts in full until it is over. */
 const GATHERED_PART = 1 / 8;
 const TRANSFERRED = 'the buffer of a frame was transferred before that was sent';
@@ -59,8 +61,9 @@ export class StreamConnection implements Connection {
     this.#intake = intake;
     this.remote = remote;
     this.#options = options;
-    this.#socketBytes = SOCKET_BYTES['encrypted' in socket ? 'encrypted' : 'plain'];
-    this.#gatheredBytes = Math.min(this.#socketBytes, options.bufferedBytesMax * GATHERED_PART);
+    const writeBytes = 'encrypted' in socket ? SOCKET_BYTES_MIN : SOCKET_BYTES_MAX;
+    this.#gatheredBytes = Math.min(writeBytes, options.bufferedBytesMax * GATHERED_PART);
+    this.#socketBytes = Math.max(SOCKET_BYTES_MIN, this.#gatheredBytes);
     socket.on('error', (error) => {
       this.#error ??= error;
       socket.destroy(); // what TLS finds wrong does not end the socket
@@ -96,6 +99,8 @@ export class StreamConnection implements Connection {
 
   send(frame: Uint8Array): void {
     if (this.#ending !== undefined || this.#socket.destroyed) throw connectionClosed(this.remote);
+    // What is gathered must not be the reason for a refusal.
+    if (this.#largeFrames > 0 && this.#isFullWith(frame)) this.#flush();
     requireRoom(frame, this.bufferedBytes, this.#options);
     this.#writer.add(frame);
     if (frame.length >= PASS_BYTES && (this.#largeFrames += 1) === 1)
@@ -114,6 +119,10 @@ export class StreamConnection implements Connection {
 
   hurry(): void {
     this.#isHurried = true;
+  }
+
+  #isFullWith(frame: Uint8Array): boolean {
+    return isBytes(frame) && this.bufferedBytes + frame.length > this.#options.bufferedBytesMax;
   }
 
   readonly #endLargeTurn = (): void => {

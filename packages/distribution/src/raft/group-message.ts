@@ -28,7 +28,7 @@ export interface Relay {
   readonly kind: 'relay';
   readonly to: string;
   readonly via: string;
-  readonly message: Call | MessageOf<'read' | 'readReply'>;
+  readonly message: Call | MessageOf<'read' | 'readReply' | 'heartbeatReply'>;
 }
 
 export type GroupMessage = RaftMessage | Call | Relay;
@@ -44,7 +44,8 @@ export function noticeOf(from: string, to: string, { role, term }: RaftStatus): 
 }
 
 export function isNotice(message: GroupMessage): boolean {
-  return (message.kind === 'heartbeat' || message.kind === 'heartbeatReply') && message.round === 0;
+  const content = contentOf(message);
+  return (content.kind === 'heartbeat' || content.kind === 'heartbeatReply') && content.round === 0;
 }
 
 /** Of the commands in one message. In an entry, the smallest takes twice its bytes. */
@@ -73,6 +74,7 @@ const changeForm: Form<MemberChange> = {
 };
 
 const RELAYED = {
+  heartbeatReply: { ...RAFT, round: count },
   read: { ...RAFT, read: count },
   readReply: { ...RAFT, read: count, index: count },
   submit: { to: text, commands: listOf(bytes) },
@@ -89,7 +91,6 @@ const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
   appended: { ...RAFT, index: count },
   refused: { ...RAFT, previousIndex: count, index: count, indexTerm: count },
   heartbeat: { ...RAFT, committed: count, round: count },
-  heartbeatReply: { ...RAFT, round: count },
   committed: { ...RAFT, committed: count },
   snapshot: { ...RAFT, snapshot: snapshotForm },
   timeoutNow: RAFT,

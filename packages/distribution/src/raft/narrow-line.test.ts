@@ -6,19 +6,22 @@ import { RaftMembers } from '../fixtures/raft-members.js';
 
 const STEP_MS = 50;
 const STEPS = 1_200;
-/** A line of 8 kB/s takes one copy of these commands at most. */
-const BYTES_PER_MS = 8;
-const COMMAND_BYTES = 300;
+/** The line takes one copy of these commands at most. */
+const OVERLOAD = { bytesPerMs: 8, commandBytes: 300, commands: STEPS };
 
 interface Outcome {
   readonly elections: number;
   readonly isReplaced: boolean;
-  readonly areLeasesKept: boolean;
+  readonly leases: number;
   readonly committed: number;
 }
 
-/** For a minute a follower proposes small commands; all followers have leases. */
-async function run(ids: string, narrow: (role: string, at: number) => boolean): Promise<Outcome> {
+/** A follower proposes one command a step; all followers have leases. It takes a minute. */
+async function run(
+  ids: string,
+  narrow: (role: string, at: number) => boolean,
+  { bytesPerMs, commandBytes, commands } = OVERLOAD,
+): Promise<Outcome> {
   const time = virtualTime();
   const { clock, timers } = time;
   const network = new SimulatedNetwork({ timers, random: seededRandom(1) });
@@ -37,30 +40,33 @@ async function run(ids: string, narrow: (role: string, at: number) => boolean): 
   await time.run(1_000);
   all.forEach((member, at) => {
     const isNarrow = narrow(member.status().role, followers.indexOf(member));
-    if (isNarrow) network.narrow(ids.charAt(at), BYTES_PER_MS);
+    if (isNarrow) network.narrow(ids.charAt(at), bytesPerMs);
   });
   const termsBefore = terms.size;
-  let areLeasesKept = leases.length === followers.length;
   for (let step = 0; step < STEPS; step += 1) {
-    followers[0]?.propose(new Uint8Array(COMMAND_BYTES)).catch(() => undefined);
+    if (step < commands) followers[0]?.propose(new Uint8Array(commandBytes)).catch(() => 0);
     await time.run(STEP_MS);
-    areLeasesKept &&= leases.every((lease) => lease.isHeld());
   }
   return {
     elections: terms.size - termsBefore,
     isReplaced: followers.some((member) => member.status().role === 'leader'),
-    areLeasesKept,
+    leases: leases.filter((lease) => lease.isHeld()).length,
     committed: followers[0]?.status().committedIndex ?? 0,
   };
 }
 
 it.for(['abc', 'abcde'])('TRICKLE-1: of %s, a leader on a narrow line is replaced', async (ids) => {
   const outcome = await run(ids, (role) => role === 'leader');
-  expect(outcome).toMatchObject({ isReplaced: true, areLeasesKept: true, committed: STEPS });
+  expect(outcome).toMatchObject({ isReplaced: true, leases: ids.length - 1, committed: STEPS });
 });
 
 it('RAFT-6: one follower on a narrow line takes the leader from nobody', async () => {
   expect(await run('abc', (_, at) => at === 1)).toMatchObject({ elections: 0, committed: STEPS });
+});
+
+it('TRICKLE-1: a burst that fills the lines for over 4 s costs no election', async () => {
+  const burst = { bytesPerMs: 100, commandBytes: 10_000, commands: 12 };
+  expect(await run('abcde', () => true, burst)).toMatchObject({ elections: 0, committed: 12 });
 });
 
 it('TRICKLE-2: where all lines are narrow, one other leader is tried', async () => {

@@ -21,7 +21,7 @@ import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js'
 import { Electorate } from './electorate.js';
 import { commandForm, encodeGroup, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
-import { decodeMessage, encodeMessage, isNotice, noticeOf, submitsOf } from './group-message.js';
+import { decodeMessage, encodeMessage, isNotice, submitsOf } from './group-message.js';
 import type { Effect } from './group-state.js';
 import { GroupState } from './group-state.js';
 import { HeldLeases } from './held-leases.js';
@@ -97,9 +97,7 @@ export class RaftConsensus implements Consensus {
       transport, clock, timers, silenceMs, addressOf, encode: encodeMessage,
       decode: (frame) => scrutinised(decodeMessage(frame), this.#node),
       receive: (message) => this.#receive(message),
-      notices: {
-        pauseMs: options.tickMs, to: (peer) => noticeOf(id, peer, this.#node.status), is: isNotice,
-      },
+      notices: { pauseMs: options.tickMs, to: (peer) => this.#route.noticeTo(peer), is: isNotice },
     });
     this.#route = new Route(options, this.#node, this.#links);
     this.#driver = new RaftDriver({

@@ -48,6 +48,14 @@ describe('CLUSTER-C7: elections', () => {
     expect(wire.node('a').status).toMatchObject({ term: 2, role: 'follower' });
   });
 
+  it.for([0, 5])('RAFT-6: it asks once in an election, if it has entry %i', (joinedEntry) => {
+    const node = new RaftWire(RaftNode, THREE, { random: seededRandom(1), joinedEntry }).node('b');
+    node.step({ kind: 'heartbeat', from: 'a', to: 'b', term: 1, committed: 0, round: 1 });
+    for (let ticks = 0; ticks < 1_000; ticks += 1) node.doubt(true);
+    const asked = node.ready()?.messages.filter(({ to }) => to === 'c') ?? [];
+    expect(Math.round(asked.length / 100)).toBe(joinedEntry === 0 ? 1 : 0);
+  });
+
   it('RAFT-6: a doubt ends with its term, and a candidate has none', () => {
     const node = led().node('b');
     node.doubt(true);

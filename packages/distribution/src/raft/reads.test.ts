@@ -15,6 +15,16 @@ it('a read is repeated ever more seldom, at once for another leader, until it is
   expect(repeats('c', 10)).toEqual([]);
 });
 
+it('an old read is overdue at every other repetition, so that it tries both ways', () => {
+  const reads = new Reads(0, 1);
+  reads.add({ resolve: () => undefined, reject: () => undefined });
+  const overdue = Array.from({ length: 50 }, (_, ticks) => ticks).filter((ticks) => {
+    if (ticks === 0) reads.take();
+    return reads.tick('a').some((read) => reads.isOverdue(read));
+  });
+  expect(overdue).toEqual([16, 32, 48]);
+});
+
 it('a read that is confirmed resolves only when its index is applied', () => {
   const reads = new Reads(0, 2);
   const resolved: number[] = [];

@@ -6,6 +6,8 @@
  * ROUTE-2: a message is passed on once. Who is cut off itself therefore names no leader to others.
  * ROUTE-3: a detour counts for nothing in an election (RAFT-4), and the leader confirms each read
  *   itself. So a wrong one delays calls and does no other harm.
+ * ROUTE-4: questions for the log wait behind large calls. So the guide passes the notices between
+ *   those back (NOTICE-1), and is neither given up nor asked again while bytes reach it.
  */
 import type { MessageLinks } from '../message-links.js';
 import { attempt } from './attempt.js';
@@ -32,12 +34,13 @@ interface Guide {
 }
 
 type Options = Pick<ResolvedRaftOptions, 'id' | 'random' | 'contacts'>;
+type Node = Pick<RaftNode, 'status' | 'fetch' | 'read'>;
 type Links = Pick<MessageLinks<GroupMessage>, 'send' | 'isConnected'>;
 
 /** See the file's header. */
 export class Route {
   readonly #id: string;
-  readonly #node: RaftNode;
+  readonly #node: Node;
   readonly #links: Links;
   readonly #source: Source;
   /** Who has answered the last question for the log. */
@@ -48,7 +51,7 @@ export class Route {
   /** By whom the last read of each node came, if it was passed on. */
   readonly #waysBack = new Map<string, string>();
 
-  constructor({ id, random, contacts }: Options, node: RaftNode, links: Links) {
+  constructor({ id, random, contacts }: Options, node: Node, links: Links) {
     this.#id = id;
     this.#node = node;
     this.#links = links;
@@ -81,9 +84,7 @@ export class Route {
     const via = this.#detour?.via;
     if (via === undefined) return false;
     // Nothing else of an observer's would find out that the way is open again.
-    if (isWaiting && leader !== undefined) {
-      this.#links.send(leader, noticeOf(this.#id, leader, this.#node.status));
-    }
+    if (isWaiting && leader !== undefined) this.#links.send(leader, this.noticeTo(leader));
     const isNew = via !== this.#via;
     this.#via = via;
     return isNew;
@@ -118,6 +119,15 @@ export class Route {
     if (kind === 'readReply') this.#sendBy(this.#waysBack.get(to), message);
     else if (kind !== 'fetched' || !this.#isCut) this.#links.send(to, message);
     else this.#links.send(to, { ...message, leader: undefined });
+  }
+
+  /** NOTICE-1, ROUTE-4. */
+  noticeTo(peer: string): GroupMessage {
+    const { status } = this.#node;
+    if (peer !== this.#detour?.via) return noticeOf(this.#id, peer, status);
+    const { term } = status;
+    const message = { kind: 'heartbeatReply', from: peer, to: this.#id, term, round: 0 } as const;
+    return { kind: 'relay', to: peer, via: peer, message };
   }
 
   /** Takes a message that is for another node. */

@@ -22,12 +22,12 @@ function scene() {
 
 const [NOTICES, BEATS] = [0, 7];
 
-it('TRICKLE-1: notices count for half a lease, and the doubt lasts for a quarter more', () => {
+it('TRICKLE-1: notices count for half a lease, and the doubt lasts for as long again', () => {
   const { pass } = scene();
   expect(pass(8, NOTICES) + pass(1, BEATS)).toBe('.........');
   expect(pass(10, NOTICES)).toBe('........!!');
   expect(pass(2, NOTICES, { role: 'candidate' })).toBe('!!');
-  expect(pass(7, BEATS)).toBe('!!!!!..');
+  expect(pass(12, BEATS)).toBe('!!!!!!!!!!..');
 });
 
 it('TRICKLE-1: the heartbeats of an earlier leader count for nothing', () => {
@@ -37,22 +37,33 @@ it('TRICKLE-1: the heartbeats of an earlier leader count for nothing', () => {
   expect(pass(1, NOTICES)).toBe('!');
 });
 
-it('TRICKLE-1: an entry may be uncommitted for a quarter of a lease, however many follow', () => {
+it('TRICKLE-1: an entry may be uncommitted for half a lease, however many follow', () => {
   const { pass } = scene();
-  for (let index = 1; index < 9; index += 1) {
-    expect(pass(4, BEATS, { committed: index - 1, lastIndex: index })).toBe('....');
-  }
-  const growing = [9, 10, 11, 12, 13, 14, 15]
-    .map((lastIndex) => pass(1, BEATS, { committed: 8, lastIndex }));
-  expect(growing.join('')).toBe('.....!!');
+  const growing = Array.from({ length: 12 }, (_, n) => pass(1, BEATS, { lastIndex: n + 1 }));
+  expect(growing.join('')).toBe('..........!!');
+});
+
+it('TRICKLE-1: of two in a row, each for a quarter', () => {
+  const { pass } = scene();
+  const entries = [5, 10, 5, 6, 6].map((ticks, committed) =>
+    pass(ticks, BEATS, { committed, lastIndex: committed + 1 }));
+  expect(entries).toEqual(['.....', '..........', '.....', '......', '.....!']);
+});
+
+it('TRICKLE-1: an entry that was cut off is not waited for', () => {
+  const { pass } = scene();
+  pass(1, BEATS, { lastIndex: 40 });
+  expect(pass(30, BEATS, { committed: 2, lastIndex: 2 })).not.toContain('!');
 });
 
 it.for([
   { role: 'observer' }, { role: 'learner' }, { role: 'leader' }, { leader: undefined },
 ] as const)('TRICKLE-1: with %o there is no doubt, and that time does not count', (change) => {
   const { pass } = scene();
-  expect(pass(30, NOTICES, { ...change, lastIndex: 1 })).not.toContain('!');
-  expect(pass(5, NOTICES, { role: 'follower', leader: 'a' })).toBe('....!');
+  pass(8, BEATS, { lastIndex: 1 });
+  expect(pass(1, NOTICES, change) + pass(9, NOTICES, { role: 'follower', leader: 'a' }))
+    .not.toContain('!');
+  expect(pass(1, NOTICES) + pass(30, NOTICES, change)).toBe(`!${'.'.repeat(30)}`);
 });
 
 it.for(['follower', 'leader'] as const)('TRICKLE-2: a %s of the next term rests', (role) => {

@@ -2,9 +2,10 @@
  * When a voter doubts a leader that it still hears (RAFT-6): what that sends only trickles in.
  * Renewals wait as all else does, and another leader may have a better link.
  *
- * TRICKLE-1: it doubts one that has sent only notices (NOTICE-1) for half a lease, or that has left
- *   an entry uncommitted for a quarter. That word has come through the leader's queue once more
- *   than the entry, so the voter's own clock tells how long the queue is.
+ * TRICKLE-1: it doubts one that for half a lease has sent only notices (NOTICE-1), or has left an
+ *   entry uncommitted. The word of a commit comes through the leader's queue once more than the
+ *   entry, so the voter's own clock tells how long that queue is. A quarter of a lease is enough
+ *   for two entries in a row: the queue is then no burst that ends by itself.
  * TRICKLE-2: once a leader was replaced so, it doubts none for ten minutes. If all links are slow,
  *   each would else be replaced before its entries have arrived.
  */
@@ -12,9 +13,6 @@ import type { RaftMessage, RaftStatus } from './contract.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
 
 const REST_MS = 600_000;
-/** Shares of a lease. A renewal passes the queue twice, and has two thirds of a lease for that. */
-const HELD = 1 / 2;
-const UNCOMMITTED = 1 / 4;
 
 type Options = Pick<ResolvedRaftOptions, 'tickMs' | 'leaseMs'>;
 
@@ -28,6 +26,8 @@ export class Trickle {
   /** The index of an entry, and since when that is not committed. */
   #awaited = 0;
   #awaitedMs = 0;
+  /** How long the one before it took. */
+  #tookMs = 0;
   /** Since the leader was last seen to be late. */
   #lateMs = Infinity;
   #restMs = 0;
@@ -47,16 +47,27 @@ export class Trickle {
     const isVoter = role === 'follower' || role === 'candidate';
     const isJudge = isVoter && leader !== undefined && !isSuccessor && this.#restMs <= 0;
     this.#heldMs = isJudge ? this.#heldMs + tickMs : 0;
-    this.#awaitedMs = isJudge && status.committed < this.#awaited ? this.#awaitedMs + tickMs : 0;
-    if (this.#awaitedMs === 0) this.#awaited = status.lastIndex;
-    const isLate = this.#heldMs >= HELD * leaseMs || this.#awaitedMs >= UNCOMMITTED * leaseMs;
-    if (isLate) this.#lateMs = 0;
-    return isJudge && this.#lateMs <= UNCOMMITTED * leaseMs;
+    this.#await(status, isJudge);
+    const onceMs = Math.max(this.#heldMs, this.#awaitedMs);
+    const twiceMs = Math.min(this.#tookMs, this.#awaitedMs);
+    if (onceMs >= leaseMs / 2 || twiceMs >= leaseMs / 4) this.#lateMs = 0;
+    return isJudge && this.#lateMs <= leaseMs / 2;
   }
 
   hear(message: RaftMessage): void {
     const isBeat = message.kind === 'heartbeat' && message.round > 0;
     if (isBeat && message.term >= this.#term) this.#heldMs = 0;
+  }
+
+  #await({ committed, lastIndex }: RaftStatus, isJudge: boolean): void {
+    // An entry may be cut off, with the end of a log that no majority had.
+    if (isJudge && committed < this.#awaited && this.#awaited <= lastIndex) {
+      this.#awaitedMs += this.#options.tickMs;
+      return;
+    }
+    this.#tookMs = isJudge ? this.#awaitedMs : 0;
+    this.#awaited = lastIndex;
+    this.#awaitedMs = 0;
   }
 
   #meetSuccessor(term: number): void {

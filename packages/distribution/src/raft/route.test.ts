@@ -2,6 +2,7 @@ import { seededRandom } from '@ganglion/runtime';
 import { expect, it } from 'vitest';
 import type { RaftStatus } from './contract.js';
 import type { GroupMessage } from './group-message.js';
+import { isNotice } from './group-message.js';
 import { Route } from './route.js';
 
 const CALL = { kind: 'submit', to: 'leader', commands: [] } as const;
@@ -72,6 +73,7 @@ it('ROUTE-4: a guide lasts for 20 ticks after it has passed a notice back', () =
   pass(15);
   const notice = route.noticeTo('a');
   expect([notice.kind, route.noticeTo('b').kind]).toEqual(['relay', 'heartbeatReply']);
+  expect(isNotice(notice), 'and is received again while a large frame comes').toBe(true);
   if (notice.kind === 'relay' && 'from' in notice.message) route.hear(notice.message, 'a');
   pass(20);
   expect([firstHop(), pass(1), firstHop()]).toEqual(['a', [], 'leader']);

@@ -184,7 +184,8 @@ export class RaftConsensus implements Consensus {
   status(): ConsensusStatus {
     const { leader } = this.#route;
     const own = this.#node.status.role;
-    const role = own === 'candidate' && leader !== undefined ? 'follower' : own; // in vain
+    // On a detour, or in doubt, it asks for votes while it follows.
+    const role = own === 'candidate' && leader !== undefined ? 'follower' : own;
     return { role, leader, committedIndex: this.#history.length, committedEntry: this.#applied };
   }
 

@@ -678,18 +678,21 @@ it('LINK-2: frames come back after those that a closing connection still reads',
   expect(lengths).toEqual([20_000, 1]);
 });
 
-it('a stop hurries the close of a connection, however much that has yet to read', async () => {
+it.for<[string, (inner: Connection, own: { bufferedBytes: number }) => Partial<Connection>]>([
+  ['hurries a close, however much it has yet to read', (inner) => ({ hurry: () => inner.close() })],
+  ['waits for no close that has read all', (_, own) => ({ close: () => (own.bufferedBytes = 0) })],
+])('a stop %s', async ([, endOf]) => {
   const { network, start, pass } = linkScene();
   const inner = memoryTransport({ network });
   const connect: Transport['connect'] = async (address, handler) => {
     const connection = await inner.connect(address, handler);
-    return {
+    const own: Connection = {
       remote: address,
       bufferedBytes: 1,
       send: (frame) => connection.send(frame),
       close: () => undefined,
-      hurry: () => connection.close(),
     };
+    return Object.assign(own, endOf(connection, own));
   };
   const lengths: number[] = [];
   const a = await start('a', {
@@ -700,32 +703,6 @@ it('a stop hurries the close of a connection, however much that has yet to read'
   a.send('b', new Uint8Array(20_000));
   await pass(10);
   void a.stop();
-  await pass(10);
-  expect(lengths).toEqual([20_000]);
-});
-
-it('a stop does not wait for a connection that has read everything as it closed', async () => {
-  const { network, start, pass } = linkScene();
-  const inner = memoryTransport({ network });
-  const connect: Transport['connect'] = async (address, handler) => {
-    const connection = await inner.connect(address, handler);
-    const gathering = {
-      remote: address,
-      bufferedBytes: 1,
-      send: (frame: Uint8Array) => connection.send(frame),
-      close: () => void (gathering.bufferedBytes = 0),
-    };
-    return gathering;
-  };
-  const lengths: number[] = [];
-  const a = await start('a', {
-    transport: { ...watched(inner, { frames: 0 }), connect },
-    returned: (_to, { length }) => void lengths.push(length),
-  });
-  await listenMutely(network, 'b', () => undefined);
-  a.send('b', new Uint8Array(20_000));
-  await pass(10);
-  a.forget('b');
   await pass(10);
   expect(lengths).toEqual([20_000]);
 });

@@ -1,5 +1,5 @@
 import { seededRandom } from '@ganglion/runtime';
-import type { Transport } from '@ganglion/runtime/contract';
+import type { Timer, Transport } from '@ganglion/runtime/contract';
 import { SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Consensus } from '../contract.js';
@@ -12,10 +12,12 @@ import { raftDefaults } from './raft-options.js';
 const { leaseMs, tickMs } = raftDefaults;
 const COMMAND = Uint8Array.of(1);
 
+type Delays = Pick<ConstructorParameters<typeof SimulatedNetwork>[0], 'delayMsMax' | 'noticeMsMax'>;
+
 /** A group, and the observer `o`. */
 class Scene {
   readonly time = virtualTime();
-  readonly network = new SimulatedNetwork({ timers: this.time.timers, random: seededRandom(1) });
+  readonly network: SimulatedNetwork;
   readonly nodes = new Map<string, Consensus>();
   readonly members: RaftMembers;
   /** Those that have arrived. */
@@ -25,14 +27,15 @@ class Scene {
   leader = '';
   followers: string[] = [];
 
-  constructor(founders: string[]) {
+  constructor(founders: string[], delays: Delays) {
     const { clock, timers } = this.time;
+    this.network = new SimulatedNetwork({ timers, random: seededRandom(1), ...delays });
     this.members = new RaftMembers({ founders, clock, timers });
     onTestFinished(() => this.members.stopAll());
   }
 
-  static async of(ids: string): Promise<Scene> {
-    const scene = new Scene([...ids]);
+  static async of(ids: string, delays: Delays = {}): Promise<Scene> {
+    const scene = new Scene([...ids], delays);
     for (const id of `${ids}o`) await scene.#start(id, [...ids]);
     await scene.time.run(3_000);
     scene.leader = scene.node('o').status().leader ?? '';
@@ -51,6 +54,17 @@ class Scene {
     const first = Promise.race([work, limit]);
     await Promise.allSettled([first, limit]);
     return first;
+  }
+
+  /** Has a node propose 2 kB each tick, until the result is called. */
+  load(id: string): () => void {
+    let timer: Timer;
+    const propose = (): void => {
+      this.node(id).propose(new Uint8Array(2_000)).catch(() => undefined);
+      timer = this.time.timers.after(tickMs, propose);
+    };
+    propose();
+    return () => timer.cancel();
   }
 
   async tell(message: GroupMessage): Promise<{ isClosed: boolean }> {
@@ -133,6 +147,33 @@ describe.for(['follower', 'observer'] as const)('a node with the role %s', (role
     expect(scene.relays).toEqual([]);
   });
 
+  it('ROUTE-1: goes direct again though no call waits as long as a tick', async () => {
+    const scene = await Scene.of('abc', { delayMsMax: 2 });
+    await scene.within(200, scene.node(idIn(scene)).lease('turn'));
+    scene.network.cut(idIn(scene), scene.leader);
+    await scene.time.run(1.5 * leaseMs);
+    expect(scene.relays).not.toEqual([]);
+    scene.network.heal();
+    await scene.time.run(leaseMs);
+    scene.relays.length = 0;
+    await scene.time.run(leaseMs);
+    expect(scene.relays).toEqual([]);
+  });
+
+  it('ROUTE-4: asks again for an answer that was lost, while its notices come back', async () => {
+    const scene = await Scene.of('abc', { noticeMsMax: 50 });
+    const [id, { network, leader }] = [idIn(scene), scene];
+    scene.walls.add(id + leader).add(leader + id);
+    await scene.within(3_000, scene.node(id).propose(COMMAND));
+    const stop = scene.load(id);
+    await scene.time.run(1_000);
+    network.cut(scene.relays.at(-1)?.via ?? '', id);
+    await scene.time.run(150);
+    network.heal();
+    expect(await scene.within(3_000, scene.node(id).propose(COMMAND))).toBeGreaterThan(20);
+    stop();
+  });
+
   it('ROUTE-1: names no leader once its guide is silent too', async () => {
     const scene = await Scene.of('abc');
     const id = idIn(scene);
@@ -180,11 +221,22 @@ it.for([1, 30])('ROUTE-4: 300 kB in %i commands take no longer for a detour', as
   expect(lease.isHeld()).toBe(true);
 });
 
-it('ROUTE-1: the answer to a read comes directly again once the read does', async () => {
+it('ROUTE-1: a follower takes a detour although the entries of the leader come', async () => {
+  const scene = await Scene.of('abc');
+  const [id = ''] = scene.followers;
+  scene.walls.add(id + scene.leader);
+  const stop = scene.load(scene.leader);
+  expect(await scene.within(2_500, scene.node(id).propose(COMMAND))).toBeGreaterThan(20);
+  stop();
+});
+
+it('ROUTE-5: answers to reads take the way back until the leader has one of its own', async () => {
   const scene = await Scene.of('abc');
   scene.walls.add(`${scene.leader}o`);
   await scene.within(2_000, scene.node('o').read());
+  for (let reads = 0; reads < 9; reads += 1) await scene.within(200, scene.node('o').read());
   scene.walls.clear();
+  await scene.within(200, scene.node('o').read());
   scene.relays.length = 0;
   await scene.within(200, scene.node('o').read());
   expect(scene.relays).toEqual([]);
@@ -207,4 +259,17 @@ it('SCRUTINY-1: what is passed on is scrutinised as well', async () => {
   const submit = { kind: 'submit', to, commands: [Uint8Array.of(255)] } as const;
   expect(() => decodeMessage(encodeMessage({ kind: 'relay', to, via: 'o', message: submit })))
     .toThrow(expect.objectContaining({ code: 'RUNTIME_CODEC_MALFORMED' }));
+});
+
+it('a name that is longer than any id makes a message malformed', () => {
+  const read = { kind: 'read', from: 'o', to: 'a', term: 1, read: 1 } as const;
+  const sentBy = (id: string): Uint8Array[] => [
+    encodeMessage({ ...read, from: id }),
+    encodeMessage({ kind: 'relay', to: 'a', via: id, message: read }),
+  ];
+  expect(sentBy('x'.repeat(256)).map((frame) => decodeMessage(frame).to)).toEqual(['a', 'a']);
+  for (const frame of sentBy('x'.repeat(257))) {
+    expect(() => decodeMessage(frame))
+      .toThrow(expect.objectContaining({ code: 'RUNTIME_CODEC_MALFORMED' }));
+  }
 });

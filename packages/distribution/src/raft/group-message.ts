@@ -2,14 +2,14 @@
 import type { Transport } from '@ganglion/runtime/contract';
 import type { ByteWriter, Form } from '../binary.js';
 import {
-  bytes, count, decode, encode, flag, listOf, oneOf, optional, text,
+  bytes, checked, count, decode, encode, flag, listOf, oneOf, optional, text,
 } from '../binary.js';
 import type { MemberChange } from '../contract.js';
 import type { RaftMessage, RaftStatus } from './contract.js';
 import { commandForm, entryForm, snapshotForm } from './forms.js';
 import { inParts } from './in-parts.js';
 import type { MessageOf } from './messages.js';
-import { raftNodeDefaults } from './options.js';
+import { ID_LENGTH_MAX, raftNodeDefaults } from './options.js';
 
 /** What a leader is asked for, beside reads. */
 export type Call =
@@ -23,15 +23,23 @@ export type Call =
       readonly index: number;
     };
 
+/** A notice that a node sends to itself, by way of its guide (ROUTE-4). */
+export interface Echo {
+  readonly kind: 'echo';
+  readonly to: string;
+  /** How many times it had asked for the log. */
+  readonly questions: number;
+}
+
 /** A message on a detour (ROUTE-1): `to` is first `via`, then whom the message is for. */
 export interface Relay {
   readonly kind: 'relay';
   readonly to: string;
   readonly via: string;
-  readonly message: Call | MessageOf<'read' | 'readReply' | 'heartbeatReply'>;
+  readonly message: Call | Echo | MessageOf<'read' | 'readReply'>;
 }
 
-export type GroupMessage = RaftMessage | Call | Relay;
+export type GroupMessage = RaftMessage | Call | Echo | Relay;
 
 /**
  * A heartbeat, or the answer to one, of round 0: it vouches for no entry, no read and no order, so
@@ -45,6 +53,7 @@ export function noticeOf(from: string, to: string, { role, term }: RaftStatus): 
 
 export function isNotice(message: GroupMessage): boolean {
   const content = contentOf(message);
+  if (content.kind === 'echo') return true;
   return (content.kind === 'heartbeat' || content.kind === 'heartbeatReply') && content.round === 0;
 }
 
@@ -63,7 +72,10 @@ export function submitsOf(
     .map((part) => ({ kind: 'submit', to, commands: part }));
 }
 
-const RAFT = { from: text, to: text, term: count };
+/** Of a name that its receiver may keep. */
+const id = checked(text, ({ length }) => length <= ID_LENGTH_MAX);
+
+const RAFT = { from: id, to: text, term: count };
 
 const changeForm: Form<MemberChange> = {
   write: (to, change) => {
@@ -74,7 +86,7 @@ const changeForm: Form<MemberChange> = {
 };
 
 const RELAYED = {
-  heartbeatReply: { ...RAFT, round: count },
+  echo: { to: text, questions: count },
   read: { ...RAFT, read: count },
   readReply: { ...RAFT, read: count, index: count },
   submit: { to: text, commands: listOf(bytes) },
@@ -91,6 +103,7 @@ const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
   appended: { ...RAFT, index: count },
   refused: { ...RAFT, previousIndex: count, index: count, indexTerm: count },
   heartbeat: { ...RAFT, committed: count, round: count },
+  heartbeatReply: { ...RAFT, round: count },
   committed: { ...RAFT, committed: count },
   snapshot: { ...RAFT, snapshot: snapshotForm },
   timeoutNow: RAFT,
@@ -100,7 +113,7 @@ const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
     committed: count,
   },
   ...RELAYED,
-  relay: { to: text, via: text, message: oneOf<Relay['message']>(RELAYED) },
+  relay: { to: text, via: id, message: oneOf<Relay['message']>(RELAYED) },
 });
 
 export function encodeMessage(message: GroupMessage, to?: ByteWriter): Uint8Array {
@@ -119,6 +132,6 @@ export function decodeMessage(frame: Uint8Array): GroupMessage {
   return message;
 }
 
-export function contentOf(message: GroupMessage): RaftMessage | Call {
+export function contentOf(message: GroupMessage): Exclude<GroupMessage, Relay> {
   return message.kind === 'relay' ? message.message : message;
 }

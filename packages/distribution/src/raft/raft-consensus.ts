@@ -287,6 +287,7 @@ export class RaftConsensus implements Consensus {
       if (message.message.to === message.to) this.#receive(message.message, message.via);
       else this.#route.passOn(message);
     } else if (message.kind === 'change') this.#requestChange(message.change, message.index);
+    else if (message.kind === 'echo') this.#route.hearEcho(message, via);
     else if (message.kind !== 'submit') this.#step(message, via);
     else if (this.#node.status.role === 'leader') {
       this.#node.announce(); // its sender is not to be spared what it waits for

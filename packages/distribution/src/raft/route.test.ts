@@ -46,11 +46,11 @@ it('ROUTE-1: tells once of each detour, and of each other guide', () => {
 });
 
 it('ROUTE-1: an observer that waits for nothing is not cut off, and leaves the leader be', () => {
-  const { sent, pass } = scene('observer');
-  expect([pass(99, 'a', false), pass(20, 'a')]).toEqual([[], [20]]);
-  expect(sent.splice(0)).toMatchObject([{ kind: 'heartbeatReply', to: 'leader', round: 0 }]);
-  pass(9, 'a', false);
+  const { route, sent, pass } = scene('observer');
+  expect([pass(99, 'a', false), pass(20, 'a'), pass(9, 'a', false)]).toEqual([[], [20], []]);
   expect(sent).toEqual([]);
+  route.call(CALL);
+  expect(sent).toMatchObject([{ kind: 'heartbeatReply', to: 'leader', round: 0 }, { to: 'a' }]);
 });
 
 it.for([undefined, 'own'])('ROUTE-2: who takes %s for the leader is no guide', (leader) => {
@@ -74,7 +74,7 @@ it('ROUTE-4: a guide lasts for 20 ticks after it has passed a notice back', () =
   const notice = route.noticeTo('a');
   expect([notice.kind, route.noticeTo('b').kind]).toEqual(['relay', 'heartbeatReply']);
   expect(isNotice(notice), 'and is received again while a large frame comes').toBe(true);
-  if (notice.kind === 'relay' && 'from' in notice.message) route.hear(notice.message, 'a');
+  route.hearEcho({ kind: 'echo', to: 'own', questions: 0 }, 'a');
   pass(20);
   expect([firstHop(), pass(1), firstHop()]).toEqual(['a', [], 'leader']);
 });

@@ -7,12 +7,15 @@
  * ROUTE-3: a detour counts for nothing in an election (RAFT-4), and the leader confirms each read
  *   itself. So a wrong one delays calls and does no other harm.
  * ROUTE-4: questions for the log wait behind large calls. So the guide passes the notices between
- *   those back (NOTICE-1), and is neither given up nor asked again while bytes reach it.
+ *   those back (NOTICE-1), and is not given up while bytes reach it. Nor is it asked again, until
+ *   a notice is back that followed the question: then that, or its answer, may have been lost.
+ * ROUTE-5: an observer may reach a leader that does not reach it. Once a read has come by a guide,
+ *   answers go back that way too, until one comes directly while the leader has a connection.
  */
 import type { MessageLinks } from '../message-links.js';
 import { attempt } from './attempt.js';
 import type { RaftMessage } from './contract.js';
-import type { Call, GroupMessage, Relay } from './group-message.js';
+import type { Call, Echo, GroupMessage, Relay } from './group-message.js';
 import { isNotice, noticeOf } from './group-message.js';
 import type { RaftNode } from './raft-node.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
@@ -48,7 +51,7 @@ export class Route {
   #cutTicks = 0;
   /** Of the latest detour, until the leader is reached again. */
   #via: string | undefined;
-  /** By whom the last read of each node came, if it was passed on. */
+  /** ROUTE-5: the guides, by whose reads they have passed on. */
   readonly #waysBack = new Map<string, string>();
 
   constructor({ id, random, contacts }: Options, node: Node, links: Links) {
@@ -76,15 +79,12 @@ export class Route {
   tick(isWaiting: boolean): boolean {
     this.#source.tick();
     if (this.#guide !== undefined && ++this.#guide.ticks > GUIDE_TICKS) this.#guide = undefined;
-    const { role, leader } = this.#node.status;
     if (this.#isDirect) {
       this.#cutTicks = 0;
       this.#via = undefined;
-    } else if (isWaiting || role !== 'observer') this.#cutTicks += 1;
+    } else if (isWaiting || this.#node.status.role !== 'observer') this.#cutTicks += 1;
     const via = this.#detour?.via;
     if (via === undefined) return false;
-    // Nothing else of an observer's would find out that the way is open again.
-    if (isWaiting && leader !== undefined) this.#links.send(leader, this.noticeTo(leader));
     const isNew = via !== this.#via;
     this.#via = via;
     return isNew;
@@ -104,30 +104,38 @@ export class Route {
     const guide = this.#detour ?? (isOverdue ? this.#guide : undefined);
     const { term, leader } = this.#node.status;
     if (guide !== undefined) {
-      this.#sendBy(guide.via, { kind: 'read', from: this.#id, to: guide.leader, term, read });
+      this.#callBy(guide, { kind: 'read', from: this.#id, to: guide.leader, term, read });
     } else if (leader !== undefined) attempt(() => this.#node.read(read));
   }
 
   /** Sends a call to the leader. */
   call(message: Call): void {
-    this.#sendBy(this.#detour?.via, message);
+    const guide = this.#detour;
+    if (guide === undefined) this.#links.send(message.to, message);
+    else this.#callBy(guide, message);
   }
 
   /** Sends a message of the node's. */
   send(message: RaftMessage): void {
     const { kind, to } = message;
-    if (kind === 'readReply') this.#sendBy(this.#waysBack.get(to), message);
-    else if (kind !== 'fetched' || !this.#isCut) this.#links.send(to, message);
-    else this.#links.send(to, { ...message, leader: undefined });
+    const isUnled = kind === 'fetched' && this.#isCut;
+    this.#links.send(to, isUnled ? { ...message, leader: undefined } : message);
+    if (kind !== 'readReply') return;
+    const via = this.#waysBack.get(to);
+    if (via !== undefined) this.#links.send(via, relayOf(via, message));
   }
 
   /** NOTICE-1, ROUTE-4. */
   noticeTo(peer: string): GroupMessage {
-    const { status } = this.#node;
-    if (peer !== this.#detour?.via) return noticeOf(this.#id, peer, status);
-    const { term } = status;
-    const message = { kind: 'heartbeatReply', from: peer, to: this.#id, term, round: 0 } as const;
-    return { kind: 'relay', to: peer, via: peer, message };
+    if (peer !== this.#detour?.via) return noticeOf(this.#id, peer, this.#node.status);
+    return relayOf(peer, { kind: 'echo', to: this.#id, questions: this.#source.questions });
+  }
+
+  /** ROUTE-4. @param via who has passed it back */
+  hearEcho({ questions }: Echo, via: string | undefined): void {
+    if (via === undefined) return;
+    if (via === this.#guide?.via) this.#guide.ticks = 0;
+    if (questions < this.#source.questions) this.#source.coming(via, false);
   }
 
   /** Takes a message that is for another node. */
@@ -141,7 +149,9 @@ export class Route {
     const { from } = message;
     if (from === this.#guide?.via) this.#guide.ticks = 0;
     if (message.kind === 'read') this.#keepWayBack(from, via);
-    if (isNotice(message)) this.#source.coming(from, message.kind === 'heartbeat');
+    const leads = message.kind === 'heartbeat';
+    // A leader that does not hear this node sends it entries, but not that they are committed.
+    if (isNotice(message) && !(leads && this.#isCut)) this.#source.coming(from, leads);
     if (message.kind !== 'fetched') return;
     const { leader, committed } = message;
     this.#source.answered(from, leader !== undefined, committed > this.#node.status.committed);
@@ -164,12 +174,19 @@ export class Route {
 
   #keepWayBack(to: string, via: string | undefined): void {
     if (this.#waysBack.size === WAYS_BACK_MAX) this.#waysBack.clear();
-    if (via === undefined) this.#waysBack.delete(to);
-    else this.#waysBack.set(to, via);
+    if (via !== undefined) this.#waysBack.set(to, via);
+    else if (this.#links.isConnected(to)) this.#waysBack.delete(to);
   }
 
-  #sendBy(via: string | undefined, message: Relay['message']): void {
-    if (via === undefined || via === message.to) this.#links.send(message.to, message);
-    else this.#links.send(via, { kind: 'relay', to: via, via, message });
+  #callBy({ via }: Guide, message: Relay['message']): void {
+    const { status } = this.#node;
+    const { leader } = status;
+    // Nothing else of an observer's would find out that the way is open again.
+    if (leader !== undefined) this.#links.send(leader, noticeOf(this.#id, leader, status));
+    this.#links.send(via, via === message.to ? message : relayOf(via, message));
   }
+}
+
+function relayOf(via: string, message: Relay['message']): Relay {
+  return { kind: 'relay', to: via, via, message };
 }

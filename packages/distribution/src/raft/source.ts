@@ -26,6 +26,7 @@ export interface SourceParts {
 export class Source {
   readonly #parts: SourceParts;
   #asked: string | undefined;
+  #questions = 0;
   #isAnswered = true;
   /** There was more than one answer could hold. */
   #hasMore = false;
@@ -38,6 +39,11 @@ export class Source {
 
   constructor(parts: SourceParts) {
     this.#parts = parts;
+  }
+
+  /** How many times it has named a node to ask. */
+  get questions(): number {
+    return this.#questions;
   }
 
   tick(): void {
@@ -66,6 +72,7 @@ export class Source {
       const others = choice.length > 1 ? choice.filter((id) => id !== this.#asked) : choice;
       this.#asked = others[this.#parts.random.below(others.length)];
     }
+    this.#questions += 1;
     this.#isAnswered = false;
     this.#ticks = 0;
     return this.#asked;

@@ -11,6 +11,7 @@ import { raftDefaults } from './raft-options.js';
 
 const { leaseMs, tickMs } = raftDefaults;
 const COMMAND = Uint8Array.of(1);
+const KILOBYTES = new Uint8Array(2_000);
 
 type Delays = Pick<ConstructorParameters<typeof SimulatedNetwork>[0], 'delayMsMax' | 'noticeMsMax'>;
 
@@ -56,14 +57,14 @@ class Scene {
     return first;
   }
 
-  /** Has a node propose 2 kB each tick, until the result is called. */
-  load(id: string): () => void {
+  /** Makes a call again and again, until the result is called. */
+  repeat(everyMs: number, call: () => Promise<unknown>): () => void {
     let timer: Timer;
-    const propose = (): void => {
-      this.node(id).propose(new Uint8Array(2_000)).catch(() => undefined);
-      timer = this.time.timers.after(tickMs, propose);
+    const next = (): void => {
+      call().catch(() => undefined); // the last ones end with the group
+      timer = this.time.timers.after(everyMs, next);
     };
-    propose();
+    next();
     return () => timer.cancel();
   }
 
@@ -108,6 +109,21 @@ const CUTS: Record<string, (scene: Scene, id: string) => void> = {
   },
   'it cannot connect': ({ walls, leader }, id) => void walls.add(id + leader),
   'the leader cannot connect': ({ walls, leader }, id) => void walls.add(leader + id),
+};
+
+const WALLS: Record<string, (id: string, leader: string) => string[]> = {
+  'with a way to the leader and back': () => [],
+  'without a way to the leader': (id, leader) => [id + leader],
+  'without a way back': (id, leader) => [leader + id],
+  'without either': (id, leader) => [id + leader, leader + id],
+};
+
+/** Each is enough for a notice in every few ticks, which must not hide that something was lost. */
+const LOADS: Record<string, (scene: Scene, id: string) => () => void> = {
+  'it writes': (scene, id) => scene.repeat(tickMs, () => scene.node(id).propose(KILOBYTES)),
+  'it reads': (scene, id) => scene.repeat(1, () => scene.node(id).read()),
+  'the leader writes': (scene) =>
+    scene.repeat(tickMs, () => scene.node(scene.leader).propose(KILOBYTES)),
 };
 
 describe.for(['follower', 'observer'] as const)('a node with the role %s', (role) => {
@@ -160,18 +176,22 @@ describe.for(['follower', 'observer'] as const)('a node with the role %s', (role
     expect(scene.relays).toEqual([]);
   });
 
-  it('ROUTE-4: asks again for an answer that was lost, while its notices come back', async () => {
-    const scene = await Scene.of('abc', { noticeMsMax: 50 });
-    const [id, { network, leader }] = [idIn(scene), scene];
-    scene.walls.add(id + leader).add(leader + id);
-    await scene.within(3_000, scene.node(id).propose(COMMAND));
-    const stop = scene.load(id);
-    await scene.time.run(1_000);
-    network.cut(scene.relays.at(-1)?.via ?? '', id);
-    await scene.time.run(150);
-    network.heal();
-    expect(await scene.within(3_000, scene.node(id).propose(COMMAND))).toBeGreaterThan(20);
-    stop();
+  describe.for(Object.entries(LOADS))('while %s', ([, load]) => {
+    it.for(Object.entries(WALLS))('ROUTE-4: outlasts lost frames %s', async ([, walls]) => {
+      const scene = await Scene.of('abc', { noticeMsMax: 50 });
+      const [id, { network, leader, followers }] = [idIn(scene), scene];
+      const lease = await scene.within(1_000, scene.node(id).lease('turn'));
+      for (const wall of walls(id, leader)) scene.walls.add(wall);
+      onTestFinished(load(scene, id));
+      await scene.within(2_500, scene.node(id).propose(COMMAND));
+      for (const other of [leader, ...followers].filter((each) => each !== id)) {
+        network.cut(other, id);
+        await scene.time.run(150);
+        network.heal();
+        await scene.within(3_000, scene.node(id).propose(COMMAND));
+      }
+      expect(lease.isHeld()).toBe(true);
+    });
   });
 
   it('ROUTE-1: names no leader once its guide is silent too', async () => {
@@ -219,15 +239,6 @@ it.for([1, 30])('ROUTE-4: 300 kB in %i commands take no longer for a detour', as
   }
   await scene.within(2 * 3_000 + 500, Promise.all(burst)); // there, and back as the log
   expect(lease.isHeld()).toBe(true);
-});
-
-it('ROUTE-1: a follower takes a detour although the entries of the leader come', async () => {
-  const scene = await Scene.of('abc');
-  const [id = ''] = scene.followers;
-  scene.walls.add(id + scene.leader);
-  const stop = scene.load(scene.leader);
-  expect(await scene.within(2_500, scene.node(id).propose(COMMAND))).toBeGreaterThan(20);
-  stop();
 });
 
 it('ROUTE-5: answers to reads take the way back until the leader has one of its own', async () => {

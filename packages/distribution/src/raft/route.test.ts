@@ -10,7 +10,7 @@ const CALL = { kind: 'submit', to: 'leader', commands: [] } as const;
 /** The node `own`, which has no connection to its leader. */
 function scene(role: RaftStatus['role'] = 'follower') {
   const sent: GroupMessage[] = [];
-  const status: RaftStatus = { role, term: 1, leader: 'leader', committed: 0, lastIndex: 0 };
+  const status = { role, term: 1, leader: 'leader', committed: 0, lastIndex: 0 };
   const state = { isConnected: false };
   const route = new Route(
     { id: 'own', random: seededRandom(1), contacts: () => [] },
@@ -32,7 +32,7 @@ function scene(role: RaftStatus['role'] = 'follower') {
     route.call(CALL);
     return sent.pop()?.to;
   };
-  return { route, sent, state, answer, pass, firstHop };
+  return { route, sent, status, state, answer, pass, firstHop };
 }
 
 it('ROUTE-1: tells once of each detour, and of each other guide', () => {
@@ -77,6 +77,24 @@ it('ROUTE-4: a guide lasts for 20 ticks after it has passed a notice back', () =
   route.hearEcho({ kind: 'echo', to: 'own', questions: 0 }, 'a');
   pass(20);
   expect([firstHop(), pass(1), firstHop()]).toEqual(['a', [], 'leader']);
+});
+
+it('ROUTE-4: a notice follows only those questions that have left', () => {
+  const { route, pass } = scene();
+  pass(20, 'a');
+  route.fetch(['a'], true);
+  expect(route.noticeTo('a')).toMatchObject({ message: { questions: 0 } });
+  route.send({ kind: 'fetch', from: 'own', to: 'a', term: 1, index: 0, waits: true });
+  expect(route.noticeTo('a')).toMatchObject({ message: { questions: 1 } });
+});
+
+it('who leads has no guide, also for a read that is overdue', () => {
+  const { route, sent, status, pass } = scene();
+  pass(1, 'a');
+  Object.assign(status, { role: 'leader', leader: 'own' });
+  pass(1);
+  route.read(1, true);
+  expect(sent).toEqual([]);
 });
 
 it('a leader keeps the ways back of 4,096 nodes at most', () => {

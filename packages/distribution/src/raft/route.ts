@@ -48,6 +48,8 @@ export class Route {
   readonly #source: Source;
   /** Who has answered the last question for the log. */
   #guide: Guide | undefined;
+  /** Those for the log that have left; one may first wait for the disk. */
+  #questions = 0;
   #cutTicks = 0;
   /** Of the latest detour, until the leader is reached again. */
   #via: string | undefined;
@@ -79,10 +81,12 @@ export class Route {
   tick(isWaiting: boolean): boolean {
     this.#source.tick();
     if (this.#guide !== undefined && ++this.#guide.ticks > GUIDE_TICKS) this.#guide = undefined;
+    const { role } = this.#node.status;
+    if (role === 'leader') this.#guide = undefined;
     if (this.#isDirect) {
       this.#cutTicks = 0;
       this.#via = undefined;
-    } else if (isWaiting || this.#node.status.role !== 'observer') this.#cutTicks += 1;
+    } else if (isWaiting || role !== 'observer') this.#cutTicks += 1;
     const via = this.#detour?.via;
     if (via === undefined) return false;
     const isNew = via !== this.#via;
@@ -120,6 +124,7 @@ export class Route {
     const { kind, to } = message;
     const isUnled = kind === 'fetched' && this.#isCut;
     this.#links.send(to, isUnled ? { ...message, leader: undefined } : message);
+    if (kind === 'fetch') this.#questions += 1;
     if (kind !== 'readReply') return;
     const via = this.#waysBack.get(to);
     if (via !== undefined) this.#links.send(via, relayOf(via, message));
@@ -128,14 +133,14 @@ export class Route {
   /** NOTICE-1, ROUTE-4. */
   noticeTo(peer: string): GroupMessage {
     if (peer !== this.#detour?.via) return noticeOf(this.#id, peer, this.#node.status);
-    return relayOf(peer, { kind: 'echo', to: this.#id, questions: this.#source.questions });
+    return relayOf(peer, { kind: 'echo', to: this.#id, questions: this.#questions });
   }
 
   /** ROUTE-4. @param via who has passed it back */
   hearEcho({ questions }: Echo, via: string | undefined): void {
     if (via === undefined) return;
     if (via === this.#guide?.via) this.#guide.ticks = 0;
-    if (questions < this.#source.questions) this.#source.coming(via, false);
+    if (questions < this.#questions) this.#source.delayed(via);
   }
 
   /** Takes a message that is for another node. */
@@ -150,8 +155,9 @@ export class Route {
     if (from === this.#guide?.via) this.#guide.ticks = 0;
     if (message.kind === 'read') this.#keepWayBack(from, via);
     const leads = message.kind === 'heartbeat';
+    if (!isNotice(message)) this.#source.came(via ?? from);
     // A leader that does not hear this node sends it entries, but not that they are committed.
-    if (isNotice(message) && !(leads && this.#isCut)) this.#source.coming(from, leads);
+    else if (!leads || !this.#isCut) this.#source.coming(from, leads);
     if (message.kind !== 'fetched') return;
     const { leader, committed } = message;
     this.#source.answered(from, leader !== undefined, committed > this.#node.status.committed);

@@ -95,3 +95,26 @@ it('SOURCE-2: waits while bytes come of who was asked, and of no other', () => {
   });
   expect(asked).toEqual([undefined, undefined, undefined, 'a']);
 });
+
+it('SOURCE-3: bytes that were another message have gained no time', () => {
+  const { source, pass } = sourceOf(['a']);
+  source.next(MEMBERS, true);
+  pass(9);
+  source.coming('a', false);
+  pass(1);
+  source.came('b');
+  expect(source.next(MEMBERS, true)).toBeUndefined();
+  source.came('a');
+  expect(source.next(MEMBERS, true)).toBe('a');
+});
+
+it('waits while the question is behind other bytes for who was asked, and for no other', () => {
+  const { source, pass } = sourceOf(['a']);
+  source.next(MEMBERS, true);
+  const asked = ['a', 'a', 'b'].map((to) => {
+    source.delayed(to);
+    pass(9);
+    return source.next(MEMBERS, true);
+  });
+  expect(asked).toEqual([undefined, undefined, 'a']);
+});

@@ -22,16 +22,19 @@ export interface SourceParts {
  * SOURCE-2: an answer is waited for as long as bytes of it come. Another question would bring a
  *   copy, behind which all later answers wait. Nor does a member ask as soon as it starts, or
  *   while bytes of a leader come: that is about to bring the same.
+ * SOURCE-3: bytes that turn out to be another message count for nothing. A steady flow of those
+ *   would keep a lost question from being repeated.
  */
 export class Source {
   readonly #parts: SourceParts;
   #asked: string | undefined;
-  #questions = 0;
   #isAnswered = true;
   /** There was more than one answer could hold. */
   #hasMore = false;
-  /** Since the last question, or the last bytes of its answer. */
+  /** Since the last question was known to be on its way. */
   #ticks = PAUSE_TICKS;
+  /** Since the last bytes of what may be its answer. */
+  #quietTicks = Infinity;
   /** Since this node's start, or the last bytes of a leader. */
   #unfedTicks = 0;
   /** Answers since one knew a leader. */
@@ -41,13 +44,9 @@ export class Source {
     this.#parts = parts;
   }
 
-  /** How many times it has named a node to ask. */
-  get questions(): number {
-    return this.#questions;
-  }
-
   tick(): void {
     this.#ticks += 1;
+    this.#quietTicks += 1;
     this.#unfedTicks += 1;
   }
 
@@ -59,7 +58,7 @@ export class Source {
   next(members: readonly string[], isWaiting: boolean): string | undefined {
     const isDue = this.#isAnswered
       ? isWaiting || this.#hasMore || this.#ticks >= PAUSE_TICKS
-      : this.#ticks >= PATIENCE_TICKS;
+      : Math.min(this.#ticks, this.#quietTicks) >= PATIENCE_TICKS;
     const isEarly = this.#unfedTicks < PATIENCE_TICKS && members.includes(this.#parts.id);
     if (!isDue || isEarly) return undefined;
     const known = this.#contacts(members, isWaiting);
@@ -72,7 +71,6 @@ export class Source {
       const others = choice.length > 1 ? choice.filter((id) => id !== this.#asked) : choice;
       this.#asked = others[this.#parts.random.below(others.length)];
     }
-    this.#questions += 1;
     this.#isAnswered = false;
     this.#ticks = 0;
     return this.#asked;
@@ -81,7 +79,17 @@ export class Source {
   /** Bytes of a node's are coming. */
   coming(from: string, leads: boolean): void {
     if (leads) this.#unfedTicks = 0;
-    if (from === this.#asked && !this.#isAnswered) this.#ticks = 0;
+    if (from === this.#asked) this.#quietTicks = 0;
+  }
+
+  /** A whole message of a node's has come (SOURCE-3). */
+  came(from: string): void {
+    if (from === this.#asked) this.#quietTicks = Infinity;
+  }
+
+  /** What was sent before the last question is only now reaching a node. */
+  delayed(to: string): void {
+    if (to === this.#asked) this.#ticks = 0;
   }
 
   /**

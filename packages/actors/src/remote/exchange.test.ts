@@ -457,6 +457,20 @@ test('INCOMING-1: a node that sends on is told of the pause at each multiple', (
   expect(link.sent.map(({ kind }) => kind)).toEqual([FrameKind.pause, FrameKind.pause]);
 });
 
+test('INCOMING-7: the mail of one node does not wait for all that another has sent', async () => {
+  const { link, system } = near();
+  link.handler?.changed({ id: 'third', number: FAR + 1, state: 'alive' });
+  const total = system.spawn(0, Total);
+  const own = { low: (total as ActorRef as ActorRefObject).low, high: 1 << 16 };
+  for (let n = 0; n < 5_000; n++)
+    link.receive(FrameKind.tell, { ...own, payload: new Uint8Array([1, 0, 0, 0]) });
+  link.handler?.receive('third', encodeFrame(FrameKind.ask, { ...own, detail: 1, fromLow: 5_000 }));
+  await system.settle();
+  const before = Buffer.from(link.last(FrameKind.reply).payload).readUInt32LE();
+  expect(before, 'a mailbox that was full, and one turn').toBeLessThanOrEqual(2 * 256);
+  expect(await settled(system, total.ask.get())).toBe(5_000);
+});
+
 test('INCOMING-6: a node is full that sends on and on, until its first pause has arrived', () => {
   const { link, system } = near();
   const { low } = system.spawn(0, Total) as ActorRef as ActorRefObject;

@@ -14,6 +14,8 @@
  *   message whose references find none is refused, and a sender that finds none is not named.
  * INCOMING-6: a pause takes another connection than the mail, and may not get through. A node that
  *   floods this one meanwhile (peer.ts) is not told that its frames have arrived.
+ * INCOMING-7: queues take turns at the room that comes free. That of a node which floods an actor
+ *   never gets empty, and would else keep the mail of all other nodes out.
  */
 import { idKey } from '../actor-id.js';
 import { deadlineAt } from '../asking.js';
@@ -79,6 +81,7 @@ export class IncomingMail {
   readonly #bursts: Bursts;
   readonly #onPut: (own: IdWords) => void;
   readonly #buffers = new RunBuffers();
+  /** In the order of their turns. */
   readonly #queues = new Map<string, Queue>();
   readonly #waiting = new Map<number, number>();
   readonly #questions = new Map<number, Question>();
@@ -158,13 +161,13 @@ export class IncomingMail {
 
   /** Lets what waits go on, as far as there is room. False if there was none. */
   retry(): boolean {
-    let hasPut = false;
+    const served: Queue[] = [];
     this.#thread.mail.notices.wakeOnce(() => {
       for (const [key, queue] of this.#queues) {
         const { peer, own, frames } = queue;
         this.#advance(queue);
         if (queue.frames < frames) {
-          hasPut = true;
+          served.push(queue);
           this.#count(own, queue.frames - frames);
           this.#onPut(own);
         }
@@ -175,7 +178,14 @@ export class IncomingMail {
         if (queue.frames === 0) this.#queues.delete(key);
       }
     });
-    return hasPut;
+    if (this.#queues.size > 1) for (const queue of served) this.#moveToBack(queue);
+    return served.length > 0;
+  }
+
+  /** INCOMING-7, unless it has ended. */
+  #moveToBack(queue: Queue): void {
+    const key = queueKey(queue.peer, queue.own);
+    if (this.#queues.delete(key)) this.#queues.set(key, queue);
   }
 
   #count({ low, high }: IdWords, frames: number): void {

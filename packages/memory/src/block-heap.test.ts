@@ -94,6 +94,18 @@ describe('a block heap', () => {
     expect(other.allocate(1)).toBe(1);
   });
 
+  it('tells whether so many segments are free, wherever they are', () => {
+    const { heap } = newHeap(4);
+    const end = heap.thread(0);
+    const free = (): number[] => [0, 1, 2, 3, 4, 5].filter((count) => heap.hasFreeSegments(count));
+    expect(free()).toEqual([0, 1, 2, 3, 4]);
+    const [first = 0] = [1, 2, 3].map(() => end.allocate(BLOCK_BYTES_MAX));
+    expect(free()).toEqual([0, 1]);
+    end.free(first, heap.generation(first));
+    end.trim();
+    expect(free()).toEqual([0, 1, 2]);
+  });
+
   it('names the size and the limit when it has no room', () => {
     const { heap } = newHeap(1);
     const end = heap.thread(0);

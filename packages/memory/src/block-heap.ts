@@ -83,6 +83,8 @@ export interface BlockHeap {
   word(block: number): number;
   /** Segments that some thread owns. */
   ownedSegments(): number;
+  /** Whether nobody owns so many, as of a moment ago. Costs about as many plain loads. */
+  hasFreeSegments(count: number): boolean;
   /** The error for an allocation that returned 0: MEMORY_EXHAUSTED unless the size is at fault. */
   refusal(sizeBytes: number): MemoryError;
 }
@@ -168,6 +170,7 @@ export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): Blo
       }
       return owned;
     },
+    hasFreeSegments: (count: number): boolean => hasFreeSegments(memory, count),
     refusal(sizeBytes: number): MemoryError {
       if (!(sizeBytes >= 0) || Math.floor(sizeBytes) !== sizeBytes) {
         return new MemoryError('MEMORY_OPTION_INVALID',
@@ -201,6 +204,14 @@ function visitLive(
     const level = tag < 0 ? -1 - tag : classOf(tag);
     block += (state & STATE_MASK) !== FREE || tag < 0 ? 1 << level : 1;
   }
+}
+
+/** From the last one down: the first are claimed first. */
+function hasFreeSegments({ words, owners, segments }: HeapMemory, count: number): boolean {
+  let left = count;
+  for (let segment = segments - 1; segment >= 0 && left > 0; segment--)
+    if (words[owners + segment] === 0) left -= 1;
+  return left <= 0;
 }
 
 function memoryOf(words: Int32Array, layout: BlockHeapLayout): HeapMemory {

@@ -210,7 +210,7 @@ export class Exchange {
   #answer(): void {
     const answers = this.#thread.mail.takeInbox();
     if (answers !== 0) this.#ready.tellLinks();
-    this.#incoming.answerAll(answers);
+    this.#incoming.answers.sendAll(answers);
   }
 
   #ship(): boolean {
@@ -242,7 +242,7 @@ export class Exchange {
   settleInDoubt(reply: ReplyInDoubt): void {
     this.#answer();
     this.step();
-    if (isUnsent(this.#thread, reply)) this.#incoming.answer(reply.slot);
+    if (isUnsent(this.#thread, reply)) this.#incoming.answers.send(reply.slot);
   }
 
   /** A worker died while it sent to a stand-in (WORKERS-2). False if the doubt stays. */

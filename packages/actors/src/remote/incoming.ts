@@ -1,9 +1,10 @@
 /**
- * Messages of other nodes for actors of this one, and the answers on their way back.
+ * Messages of other nodes for actors of this one.
  *
  * INCOMING-1: messages of one node to one actor are queued in the order in which they came. What a
- *   full mailbox refuses waits here; from so much on as PAUSE says the node keeps the rest. It is
- *   told again at each multiple of that, for a reference that was bound anew knows of no pause.
+ *   full mailbox refuses waits here, or a full heap (RESERVE-1); from so much on as PAUSE says the
+ *   node keeps the rest. It is told again at each multiple of that, for a reference that was bound
+ *   anew knows of no pause.
  * INCOMING-2: every ask is answered: by its actor, or here if there is no such actor or message, or
  *   its payload or its answer cannot cross.
  * INCOMING-3 (CLUSTER-C8): the time that remains to an ask runs from its arrival. One whose time is
@@ -18,32 +19,30 @@
  *   never gets empty, and would else keep the mail of all other nodes out.
  */
 import { idKey } from '../actor-id.js';
-import { deadlineAt } from '../asking.js';
 import { ActorsError, textOf } from '../errors.js';
 import type { ActorsErrorCode } from '../errors.js';
-import type { MessageShape, ResultShape } from '../behaviour-shape.js';
-import { MessageSlot } from '../layouts.js';
+import type { MessageShape } from '../behaviour-shape.js';
 import { isOverLimit } from '../memory.js';
 import { HOLDS_REFS } from '../phases.js';
-import { failedOutcome, readOutcome } from '../reply.js';
+import { failedOutcome } from '../reply.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { takeBlock } from '../value-message.js';
+import { Answers } from './answers.js';
 import type { Attachments } from './attachments.js';
-import { answerOf, isPlain, valueOf } from './border.js';
+import { isPlain, valueOf } from './border.js';
 import type { Border } from './border.js';
 import { Bursts } from './bursts.js';
 import type { Cargo } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import type { Frame, FrameReader, FrameRun } from './frame.js';
+import { HeapReserve } from './heap-reserve.js';
 import type { Peer } from './peer.js';
 import { RunBuffers } from './run-buffers.js';
 import type { Shapes } from './shapes.js';
 import { ifRoom } from './stand-ins.js';
 
-const INLINE_WORD = MessageSlot.offset.inline / 4;
-const { askThread: ASK_THREAD, askTicket: ASK_TICKET, replySlot: REPLY_SLOT } = MessageSlot.plain;
 const MESSAGE_MASK = 0xffff;
 /** A node sends until it hears of it: the links have some 16 MiB more on their way. */
 const PAUSE = Object.freeze({ runs: 1_024, frames: 16_384, bytes: 2 ** 22 });
@@ -63,29 +62,21 @@ interface Queue {
   pauses: number;
 }
 
-/** An ask that an actor here has not answered. */
-interface Question {
-  readonly peer: Peer;
-  /** Its number there. */
-  readonly number: number;
-  readonly result: ResultShape;
-}
-
 /** See the file's header. */
 export class IncomingMail {
+  readonly answers: Answers;
   readonly #thread: ActorThread;
   readonly #border: Border;
   readonly #shapes: Shapes;
   readonly #attachments: Attachments;
   readonly #cargo: Cargo;
   readonly #bursts: Bursts;
+  readonly #reserve: HeapReserve;
   readonly #onPut: (own: IdWords) => void;
   readonly #buffers = new RunBuffers();
   /** In the order of their turns. */
   readonly #queues = new Map<string, Queue>();
   readonly #waiting = new Map<number, number>();
-  readonly #questions = new Map<number, Question>();
-  #ticket = 0;
   #isClosed = false;
   /** By `queueKey`: who was told since then to send no more. */
   readonly #turnedAway = new Set<string>();
@@ -104,6 +95,8 @@ export class IncomingMail {
     this.#attachments = attachments;
     this.#cargo = cargo;
     this.#bursts = new Bursts(thread);
+    this.#reserve = new HeapReserve(thread);
+    this.answers = new Answers(thread, border, attachments);
   }
 
   /** True while messages wait for room. */
@@ -211,47 +204,10 @@ export class IncomingMail {
     }
   }
 
-  /** An actor here has answered the ask of another node. The reply's slot is given back. */
-  answer(slot: number): void {
-    const thread = this.#thread;
-    const at = thread.payloadWord(slot) - INLINE_WORD;
-    const ticket = thread.words[at + ASK_TICKET];
-    const question = this.#questions.get(ticket);
-    this.#questions.delete(ticket);
-    thread.words[at + ASK_THREAD] = 0;
-    if (question !== undefined) this.#reply(question, slot);
-    thread.dropPayload(slot);
-    thread.mail.release(slot);
-  }
-
-  /** The same for all that were taken from the inbox. */
-  answerAll(first: number): void {
-    for (let slot = first; slot !== 0;) {
-      const next = this.#thread.mail.nextSlot(slot);
-      this.answer(slot);
-      slot = next;
-    }
-  }
-
   /** A node is gone (INCOMING-4). */
   forget(peer: Peer): void {
     for (const queue of this.#queues.values()) if (queue.peer === peer) queue.pauses = 0;
-    for (const [ticket, question] of this.#questions)
-      if (question.peer === peer) this.#questions.delete(ticket);
-  }
-
-  #reply({ peer, number, result }: Question, slot: number): void {
-    const [detail, given] = readOutcome(this.#thread, slot);
-    try {
-      const { payload, rest } = this.#border.leave(peer, answerOf(result, detail), given);
-      const attachment = payload === given ? this.#attachments.lend(slot) : undefined;
-      if (attachment === undefined) peer.send(FrameKind.reply, { number, detail, payload, rest });
-      else peer.send(FrameKind.reply, { number, detail }, attachment);
-    } catch (error) {
-      const text = `has an answer that cannot be sent: ${textOf(error)}`;
-      const [failure, reason] = failedOutcome('ACTORS_VALUE_INVALID', text);
-      peer.send(FrameKind.reply, { number, detail: failure, payload: reason });
-    }
+    this.answers.forget(peer);
   }
 
   /**
@@ -275,6 +231,7 @@ export class IncomingMail {
       return this.#refuse(peer, frame, 'ACTORS_BEHAVIOUR_UNKNOWN', text);
     }
     if (this.#thread.mail.roomOf(own.low, own.high) === 0) return false;
+    if (!this.#reserve.admits(own, frame.payloadBytes)) return false;
     try {
       const isUnnamedTell = frame.kind === FrameKind.tell && frame.number === 0;
       if (isUnnamedTell && isPlain(message) && frame.attachment === undefined)
@@ -334,7 +291,7 @@ export class IncomingMail {
       mail.stamp.setFrom(0, 0);
     }
     this.#cargo.write(slot, entering, block);
-    if (isAsk) this.#enterAsk(thread.payloadWord(slot) - INLINE_WORD, reserved);
+    if (isAsk) this.answers.enter(slot, reserved, this.#deadlineMs);
     const isSent = mail.send(own.low, slot);
     if (!isSent) {
       // The message goes back with its payload, which may be in the block.
@@ -344,8 +301,8 @@ export class IncomingMail {
     }
     if (block !== 0) this.#attachments.settle(large, block, isSent);
     if (!isSent) throw new ActorsError('ACTORS_EXITED', 'the actor has ended');
-    if (isAsk && peer.state !== 'gone')
-      this.#questions.set(this.#ticket, { peer, number: frame.number, result: message.result });
+    this.#reserve.sent(own, large.length, slot, block);
+    if (isAsk) this.answers.expect({ peer, number: frame.number, result: message.result });
   }
 
   /** The stand-in of a sender that takes letters back, or nobody (LETTER-1). */
@@ -353,17 +310,6 @@ export class IncomingMail {
     if (kind !== FrameKind.tell || number === 0) return NOBODY;
     const sender = { low: fromLow, high: fromHigh };
     return ifRoom(() => this.#border.enterRef(peer, sender, number - 1)) ?? NOBODY;
-  }
-
-  /** Makes the message at word `at` an ask of this thread. */
-  #enterAsk(at: number, reserved: number): void {
-    const { words, doubles, mail, index } = this.#thread;
-    doubles[deadlineAt(mail.slotBase, reserved)] = this.#deadlineMs;
-    this.#ticket = (this.#ticket + 1) | 0;
-    words[this.#thread.payloadWord(reserved) - INLINE_WORD + ASK_THREAD] = 0;
-    words[at + ASK_THREAD] = index;
-    words[at + ASK_TICKET] = this.#ticket;
-    words[at + REPLY_SLOT] = reserved;
   }
 
   /** Nobody hears of the end of this actor: its senders would go on, and the stop wait for them. */

@@ -1,0 +1,98 @@
+/** Asks of other nodes that actors here have got, and the way back of answers (INCOMING-2). */
+import { deadlineAt } from '../asking.js';
+import type { ResultShape } from '../behaviour-shape.js';
+import { textOf } from '../errors.js';
+import { MessageSlot } from '../layouts.js';
+import { failedOutcome, readOutcome } from '../reply.js';
+import type { ActorThread } from '../thread.js';
+import type { Attachments } from './attachments.js';
+import { answerOf } from './border.js';
+import type { Border } from './border.js';
+import { FrameKind } from './frame.js';
+import type { Peer } from './peer.js';
+
+const INLINE_WORD = MessageSlot.offset.inline / 4;
+const { askThread: ASK_THREAD, askTicket: ASK_TICKET, replySlot: REPLY_SLOT } = MessageSlot.plain;
+
+/** An ask that an actor here has not answered. */
+interface Question {
+  readonly peer: Peer;
+  /** Its number there. */
+  readonly number: number;
+  readonly result: ResultShape;
+}
+
+/** See the file's header. */
+export class Answers {
+  readonly #thread: ActorThread;
+  readonly #border: Border;
+  readonly #attachments: Attachments;
+  /** By ticket. */
+  readonly #questions = new Map<number, Question>();
+  #ticket = 0;
+
+  constructor(thread: ActorThread, border: Border, attachments: Attachments) {
+    this.#thread = thread;
+    this.#border = border;
+    this.#attachments = attachments;
+  }
+
+  /** Makes the message in a slot an ask of this thread, to be answered in the reserved one. */
+  enter(slot: number, reserved: number, deadlineMs: number): void {
+    const { words, doubles, mail, index } = this.#thread;
+    const at = this.#thread.payloadWord(slot) - INLINE_WORD;
+    doubles[deadlineAt(mail.slotBase, reserved)] = deadlineMs;
+    this.#ticket = (this.#ticket + 1) | 0;
+    words[this.#thread.payloadWord(reserved) - INLINE_WORD + ASK_THREAD] = 0;
+    words[at + ASK_THREAD] = index;
+    words[at + ASK_TICKET] = this.#ticket;
+    words[at + REPLY_SLOT] = reserved;
+  }
+
+  /** The one that was entered last is in its mailbox. */
+  expect(question: Question): void {
+    if (question.peer.state !== 'gone') this.#questions.set(this.#ticket, question);
+  }
+
+  /** An actor here has answered the ask of another node. The reply's slot is given back. */
+  send(slot: number): void {
+    const thread = this.#thread;
+    const at = thread.payloadWord(slot) - INLINE_WORD;
+    const ticket = thread.words[at + ASK_TICKET];
+    const question = this.#questions.get(ticket);
+    this.#questions.delete(ticket);
+    thread.words[at + ASK_THREAD] = 0;
+    if (question !== undefined) this.#reply(question, slot);
+    thread.dropPayload(slot);
+    thread.mail.release(slot);
+  }
+
+  /** The same for all that were taken from the inbox. */
+  sendAll(first: number): void {
+    for (let slot = first; slot !== 0;) {
+      const next = this.#thread.mail.nextSlot(slot);
+      this.send(slot);
+      slot = next;
+    }
+  }
+
+  /** A node is gone (INCOMING-4). */
+  forget(peer: Peer): void {
+    for (const [ticket, question] of this.#questions)
+      if (question.peer === peer) this.#questions.delete(ticket);
+  }
+
+  #reply({ peer, number, result }: Question, slot: number): void {
+    const [detail, given] = readOutcome(this.#thread, slot);
+    try {
+      const { payload, rest } = this.#border.leave(peer, answerOf(result, detail), given);
+      const attachment = payload === given ? this.#attachments.lend(slot) : undefined;
+      if (attachment === undefined) peer.send(FrameKind.reply, { number, detail, payload, rest });
+      else peer.send(FrameKind.reply, { number, detail }, attachment);
+    } catch (error) {
+      const text = `has an answer that cannot be sent: ${textOf(error)}`;
+      const [failure, reason] = failedOutcome('ACTORS_VALUE_INVALID', text);
+      peer.send(FrameKind.reply, { number, detail: failure, payload: reason });
+    }
+  }
+}

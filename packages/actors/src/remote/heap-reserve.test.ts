@@ -1,0 +1,122 @@
+/** Large messages of a node that is the test's, for actors whose worker is behind. */
+import { msgpackCodec } from '@ganglion/runtime';
+import { expect, test } from 'vitest';
+import type { ActorRef } from '../contract/ref.js';
+import { near, Total } from '../fixtures/near-node.js';
+import type { Near } from '../fixtures/near-node.js';
+import { inspectActor } from '../inspect.js';
+import { ThreadBlock } from '../layouts.js';
+import type { ActorRefObject } from '../ref-object.js';
+import type { IdWords } from '../spawn.js';
+import { FrameKind } from './frame.js';
+
+const HEAP_MIB = 16;
+/** The number of `length` among the messages of Total. */
+const LENGTH = 5;
+
+/** As the other node names it, and as this one does. */
+type Target = IdWords & { readonly ref: ActorRef<typeof Total> };
+
+interface Scene extends Near {
+  spawn(worker: number): Promise<Target>;
+  /** Asks for the length of so many texts. */
+  ask(own: IdWords, times: number, length: number): void;
+  queued(own: Target): number;
+  /** The numbers of the asks that were answered. */
+  answered(): readonly number[];
+}
+
+const wordsOf = (ref: ActorRef): IdWords => ref as ActorRefObject;
+
+function scene(): Scene {
+  const { link, system } = near({ workers: 2, heapMiB: HEAP_MIB });
+  let asks = 0;
+  return {
+    link, system,
+    spawn: async (worker) => {
+      const ref = system.spawn(worker, Total);
+      await system.settle();
+      return { low: wordsOf(ref).low, high: 1 << 16, ref };
+    },
+    ask: (own, times, length) => {
+      const ask = { ...own, detail: LENGTH, fromLow: 5_000 };
+      const payload = msgpackCodec().encode('x'.repeat(length));
+      for (let n = 0; n < times; n++)
+        link.receive(FrameKind.ask, { ...ask, number: asks++, payload });
+    },
+    queued: ({ low, ref }) => inspectActor(system.main, low, wordsOf(ref).high).mailbox,
+    answered: () => link.sent.filter(({ kind, detail }) => kind === FrameKind.reply && detail === 0)
+      .map(({ number }) => number),
+  };
+}
+
+/** Leaves less than the reserve, for good. */
+function occupy({ system: { main } }: Near): void {
+  while (main.memory.blocks.hasFreeSegments(HEAP_MIB / 4)) main.heap.allocate(2 ** 20);
+}
+
+function stepAllButWorkers({ system: { ends, workers } }: Near): void {
+  for (const end of ends) if (!workers.some((worker) => worker === end)) end.step();
+}
+
+test('RESERVE-1: a backlog leaves room for other actors, and for this node', async () => {
+  const node = scene();
+  const [slow, idle] = [await node.spawn(0), await node.spawn(1)];
+  node.ask(slow, 60, 300_000);
+  expect(node.queued(slow), 'two in each segment').toBeGreaterThanOrEqual(HEAP_MIB);
+  node.ask(idle, 1, 900_000);
+  expect(node.queued(idle)).toBe(1);
+  expect(node.system.main.heap.tryAllocate(900_000)).not.toBe(0);
+  await node.system.settle();
+  expect(node.answered().filter((number) => number < 60)).toEqual([...Array(60).keys()]);
+});
+
+test.each([[16_000, 20], [17_000, 1]])('RESERVE-1: of %i bytes, %i go at once', async (
+  length, count,
+) => {
+  const node = scene();
+  const own = await node.spawn(0);
+  occupy(node);
+  node.ask(own, 20, length);
+  expect(node.queued(own)).toBe(count);
+  await node.system.settle();
+  expect(node.answered()).toHaveLength(20);
+});
+
+test('RESERVE-1: all go as soon as the reserve is free again', async () => {
+  const node = scene();
+  const { main } = node.system;
+  const own = await node.spawn(0);
+  const blocks = [1, 2, 3, 4].map(() => main.heap.allocate(2 ** 20));
+  occupy(node);
+  node.ask(own, 20, 20_000);
+  expect(node.queued(own)).toBe(1);
+  for (const block of blocks) main.heap.free(block);
+  stepAllButWorkers(node);
+  expect(node.queued(own)).toBe(20);
+});
+
+test('RESERVE-1: the next does not wait for the mail of others', async () => {
+  const node = scene();
+  const { system } = node;
+  const own = await node.spawn(0);
+  occupy(node);
+  node.ask(own, 5, 20_000);
+  for (let turn = 0; turn < 30; turn++) {
+    while (node.queued(own) < 3) own.ref.tell.add({ by: 1 });
+    system.step(0, 1);
+    stepAllButWorkers(node);
+  }
+  expect(node.answered()).toHaveLength(5);
+});
+
+test('RESERVE-1: threads that sleep are woken, for they have what others freed', async () => {
+  const node = scene();
+  const own = await node.spawn(0);
+  occupy(node);
+  const { mail } = node.system.main;
+  const sleeping = mail.threadBlock + ThreadBlock.word.sleeping;
+  mail.words[sleeping] = 1;
+  node.ask(own, 1, 20_000);
+  expect(mail.words[sleeping]).toBe(0);
+});

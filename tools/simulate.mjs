@@ -16,14 +16,15 @@ const USAGE = `npm run simulate -- [--seed N] [--seeds N] [--nodes N] [--voters 
   --voters N    of them at most, 1, 3, 5 or 7; default 7
   --minutes N   of virtual time; default 10
   --workload W  pairs: actors that talk, a singleton, a store; moves: sharded actors, a tree,
-                a name, links, buffers, systems that leave; default pairs`;
+                a name, links, buffers, systems that leave; load: floods of an actor and
+                steady calls of the log; default pairs`;
 
 const RANGES = {
   seed: [0, 2 ** 32], seeds: [1, 1e6], nodes: [3, 64], voters: [1, 7], minutes: [1, 10_000],
 };
 const DEFAULTS = { seed: 1, seeds: 1, nodes: 5, voters: 7, minutes: 10 };
 
-const options = readIntegers(USAGE, RANGES, DEFAULTS, { workload: ['pairs', 'moves'] });
+const options = readIntegers(USAGE, RANGES, DEFAULTS, { workload: ['pairs', 'moves', 'load'] });
 if (options.voters % 2 === 0) fail(`--voters is ${options.voters}, must be 1, 3, 5 or 7`, MISUSED);
 
 const module = inRoot('packages/actors/dist/testing/index.js');

@@ -7,7 +7,7 @@ import type { ActorRef } from '../contract/ref.js';
 import { MortalWorker, MortalWorkers } from '../fixtures/mortal-workers.js';
 import { ref, reply, u32 } from '../kinds.js';
 import { child, supervisor } from '../supervisor-spec.js';
-import { leakOf } from '../testing/simulation/moves/leaks.js';
+import { leakOf } from '../testing/simulation/leaks.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
 import { SteppedWorker } from '../testing/stepped-worker.js';

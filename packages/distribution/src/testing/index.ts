@@ -21,6 +21,7 @@ export { keyValueModel, registerModel } from './model.js';
 export type {
   KeyValueInput, Model, RegisterInput, RegisterModel, RegisterOutput, RegisterValue,
 } from './model.js';
+export { steadyProgram } from './steady-program.js';
 export { storeProgram } from './store-program.js';
 export { swimSimulation } from './swim-simulation.js';
 export type {

@@ -4,6 +4,7 @@ import type { Random, Timers } from '@ganglion/runtime/contract';
 import type { AnyBehaviour } from '../../contract/behaviour.js';
 import type { ClusterSeat } from '../../contract/cluster.js';
 import { seatIn } from '../../remote/seat.js';
+import type { SteppedOptions } from '../stepped.js';
 import { wokenSystem } from './woken-system.js';
 import type { WokenSystem } from './woken-system.js';
 
@@ -26,7 +27,7 @@ export async function memberSystem(
   { parts, cluster }: SimulatedMember,
   behaviours: readonly AnyBehaviour[],
   { seat: breakSeat, timers: breakTimers }: Breakage,
-  sizes: Partial<typeof SIZES> = {},
+  sizes: Partial<SteppedOptions> = {},
 ): Promise<{ readonly woken: WokenSystem; readonly random: Random }> {
   const random = parts.random.fork('actors');
   const own = { ...parts, random, timers: breakTimers?.(parts.timers) ?? parts.timers };

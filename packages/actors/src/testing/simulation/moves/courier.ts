@@ -5,9 +5,10 @@ import type { BufferAllocator, OwnedBuffer } from '../../../contract/buffers.js'
 import type { ActorRef } from '../../../contract/ref.js';
 import { ActorsError } from '../../../errors.js';
 import { value } from '../../../kinds.js';
+import { BUFFER_BYTES_MIN } from '../leaks.js';
 import type { Numbered } from './mail-ledger.js';
 import type { Resident } from './resident.js';
-import { watchOf } from './watch.js';
+import { watches } from './watch.js';
 import type { Watch } from './watch.js';
 
 interface Errand {
@@ -28,14 +29,14 @@ interface Carried extends Numbered {
 /** Of so many messages one has a buffer and one a reference. */
 const KINDS = 8;
 /** The least, and one that is an attachment between nodes. */
-export const BUFFER_BYTES = [3_000, 20_000] as const;
+const BUFFER_BYTES = [BUFFER_BYTES_MIN, 20_000] as const;
 
 export const Courier = actor(import.meta.url, 'Courier', {
   init: () => ({ lines: new Map<string, number>() }),
   messages: { send: value<Errand>() },
   receive: {
     send: (self, { value: errand }): void => {
-      const { mail, process } = watchOf(self);
+      const { mail, process } = watches.of(self);
       const { place, of, times } = errand;
       const text = `${process} to ${place} of ${of}`;
       const line = self.state.lines.get(text) ?? mail.open(process, place, text);
@@ -50,7 +51,7 @@ export const Courier = actor(import.meta.url, 'Courier', {
   },
   // All that a courier tells is numbered.
   returned: (self, { message, payload, cause }): void => {
-    const watch = watchOf(self);
+    const watch = watches.of(self);
     if (message === 'carry') checkBytes(watch, payload as Carried);
     watch.mail.returned(payload as Numbered, cause);
   },

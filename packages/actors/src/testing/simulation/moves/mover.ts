@@ -13,7 +13,7 @@ import type { AskLedger } from '../ask-ledger.js';
 import { anyOf } from '../member-system.js';
 import type { WokenSystem } from '../woken-system.js';
 import { Courier } from './courier.js';
-import { leakOf } from './leaks.js';
+import { leakOf } from '../leaks.js';
 import { Partner } from './partner.js';
 import { NAME, TREE } from './place-turns.js';
 import { Resident } from './resident.js';

@@ -21,7 +21,7 @@ import { Mover, PLACES } from './mover.js';
 import { Partner } from './partner.js';
 import { NAME, PlaceTurns } from './place-turns.js';
 import { Resident } from './resident.js';
-import { addWatch } from './watch.js';
+import { watches } from './watch.js';
 import type { Ledgers } from './watch.js';
 
 /** Between two things that a main thread does, at most: amid faults, and around a sound leave. */
@@ -73,7 +73,7 @@ export class MovesProgram implements ClusterProgram {
     const { id, start, parts } = member;
     const { clock, note, violate } = this.#scene;
     const name = `${id}.${start}`;
-    addWatch(parts.clock, { ...this.#ledgers, process: name, timers: parts.timers });
+    watches.add(parts.clock, { ...this.#ledgers, process: name, timers: parts.timers });
     const behaviours = [Courier, Partner, Resident];
     const { woken, random } = await memberSystem(member, behaviours, this.#breakage, SIZES);
     const nodes = (): readonly string[] => [...this.#processes.keys()];

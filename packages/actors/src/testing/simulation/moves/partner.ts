@@ -5,7 +5,7 @@
 import { actor } from '../../../behaviour.js';
 import type { ActorRef } from '../../../contract/ref.js';
 import type { Side } from './bond-ledger.js';
-import { watchOf } from './watch.js';
+import { watches } from './watch.js';
 
 type PartnerArguments =
   | { readonly node: string; readonly lifeMs: number }
@@ -23,7 +23,7 @@ interface PartnerState {
 
 export const Partner = actor(import.meta.url, 'Partner', {
   init: (self, given: PartnerArguments): PartnerState => {
-    const { bonds, process } = watchOf(self);
+    const { bonds, process } = watches.of(self);
     if ('first' in given) {
       self.monitor(given.first);
       return { side: bonds.begin(process, given.bond) };
@@ -44,13 +44,14 @@ export const Partner = actor(import.meta.url, 'Partner', {
       if (second?.alive === true) (random.below(2) === 0 ? second : ref).tell.quit();
     },
     quit: (self): void => {
-      watchOf(self).bonds.end(self.state.side);
+      watches.of(self).bonds.end(self.state.side);
       self.stop();
     },
   },
   down: (self, { reason }): void => {
-    watchOf(self).bonds.told(self.state.side, 'down', reason);
+    watches.of(self).bonds.told(self.state.side, 'down', reason);
     self.after(LINGER_MS, self.ref).quit();
   },
-  exited: (self, { reason }): void => watchOf(self).bonds.told(self.state.side, 'exited', reason),
+  exited: (self, { reason }): void =>
+    watches.of(self).bonds.told(self.state.side, 'exited', reason),
 });

@@ -5,13 +5,13 @@ import { buffer, ref, reply, u32 } from '../../../kinds.js';
 import { checkBytes } from './courier.js';
 import type { Numbered } from './mail-ledger.js';
 import type { Life } from './place-turns.js';
-import { watchOf } from './watch.js';
+import { watches } from './watch.js';
 
 const numbered = { line: u32, number: u32 };
 
 export const Resident = actor(import.meta.url, 'Resident', {
   init: (self, place: string): Life => {
-    const { turns, process } = watchOf(self);
+    const { turns, process } = watches.of(self);
     return turns.begin(place, process, self.epoch);
   },
   messages: {
@@ -28,20 +28,20 @@ export const Resident = actor(import.meta.url, 'Resident', {
   receive: {
     take: (self, message) => take(self, message),
     carry: (self, message) => {
-      checkBytes(watchOf(self), message);
+      checkBytes(watches.of(self), message);
       take(self, message);
     },
     show: (self, message) => {
       const { line, number, other, sender } = message;
-      if (!other) watchOf(self).violate(`line ${line}: ${number} has lost its reference`);
-      if (sender?.behaviour !== 'Courier') watchOf(self).mail.lostSender(message);
+      if (!other) watches.of(self).violate(`line ${line}: ${number} has lost its reference`);
+      if (sender?.behaviour !== 'Courier') watches.of(self).mail.lostSender(message);
       take(self, message);
     },
     who: (self, message) => {
-      watchOf(self).turns.turn(self.state);
+      watches.of(self).turns.turn(self.state);
       message.reply(self.state.number);
     },
-    work: (self, { ms }) => watchOf(self).timers.sleep(ms),
+    work: (self, { ms }) => watches.of(self).timers.sleep(ms),
     quit: (self) => self.stop(),
     fail: () => {
       throw new Error('failed on request');
@@ -50,7 +50,7 @@ export const Resident = actor(import.meta.url, 'Resident', {
 });
 
 function take(self: Pick<Self<Life, never>, 'clock' | 'state'>, { line, number }: Numbered): void {
-  const { turns, mail } = watchOf(self);
+  const { turns, mail } = watches.of(self);
   turns.turn(self.state);
   mail.handled({ line, number }, self.state);
 }

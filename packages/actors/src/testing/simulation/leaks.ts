@@ -4,12 +4,14 @@
  * LEAKS-1: no message slot, no buffer, and no more actors and stand-ins of a behaviour, nor blocks
  *   of supervisors and deputies, than the program has use for, however long it has run.
  */
-import { systemStats, unsupervisedActors } from '../../../inspect.js';
-import { ActorBlock } from '../../../layouts.js';
-import { Phase } from '../../../phases.js';
-import type { ActorThread } from '../../../thread.js';
-import type { SteppedSystem } from '../../stepped.js';
-import { BUFFER_BYTES } from './courier.js';
+import { systemStats, unsupervisedActors } from '../../inspect.js';
+import { ActorBlock } from '../../layouts.js';
+import { Phase } from '../../phases.js';
+import type { ActorThread } from '../../thread.js';
+import type { SteppedSystem } from '../stepped.js';
+
+/** No block but a buffer of the programs is as large. */
+export const BUFFER_BYTES_MIN = 3_000;
 
 /**
  * What it holds beyond that, or undefined.
@@ -25,7 +27,7 @@ export function leakOf(
   if (used > 0) return `${used} slots`;
   let buffers = 0;
   memory.blocks.eachLive(undefined, (block) => {
-    if (memory.blocks.sizeBytes(block) >= BUFFER_BYTES[0]) buffers += 1;
+    if (memory.blocks.sizeBytes(block) >= BUFFER_BYTES_MIN) buffers += 1;
   });
   if (buffers > 0) return `${buffers} buffers`;
   const actors = unsupervisedActors(main).map(({ behaviour }) => behaviour);

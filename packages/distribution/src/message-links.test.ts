@@ -128,6 +128,18 @@ it('KEEP-ALIVE-1: a connection stays while beats come, whatever waits in it', as
   expect([closed, time.pending]).toEqual([['slow', 'slow'], 0]);
 });
 
+it('ROUTE-6: a connection that is kept counts only while its beats come', async () => {
+  const { time, handlers, closed, links } = scene({ silenceMs: 10_000 });
+  links.send('slow', 'first');
+  const seen = [];
+  for (const ms of [2_999, 1, 7_000]) {
+    await time.run(ms);
+    seen.push(links.isConnected('slow'));
+  }
+  handlers.get('slow')?.onFrame(new Uint8Array());
+  expect([seen, links.isConnected('slow'), closed]).toEqual([[true, false, false], true, []]);
+});
+
 it('the silence of a connection to where a peer was does not end the next one', async () => {
   const { time, closed, moved, links } = scene();
   links.send('slow', 'first');

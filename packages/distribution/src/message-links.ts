@@ -44,6 +44,8 @@ export interface MessageLinksParts<Message> {
 const PAUSE_MS = 100;
 /** Peers beyond it lose the connection that was used least recently. */
 const LINKS_MAX = 1_024;
+/** Without a beat for more ticks than these, one is a whole second late. */
+const HEARD_TICKS_MAX = 2;
 /** Messages that wait for one connection to be made. */
 const EARLY_MAX = 4;
 /** So much goes without a notice; it is taken to arrive sooner than a sender is missed. */
@@ -52,6 +54,8 @@ const UNNOTICED_BYTES_MAX = 8_192;
 interface Link<Message> {
   readonly address: string;
   connection: Connection | undefined;
+  /** Of that connection. */
+  silence: Silence;
   /** What waits for the attempt that is under way. */
   readonly early: Message[];
   /** No attempt is made before. */
@@ -143,10 +147,14 @@ export class MessageLinks<Message> {
     }
   }
 
-  /** Whether a connection to where a peer is now was made, and has not ended or fallen silent. */
+  /**
+   * Whether there is a connection to where a peer is now, and its beats come. It is false 2 to 3 s
+   * after the last one, however long `silenceMs` keeps the connection, and true with the next.
+   */
   isConnected(peer: string): boolean {
     const link = this.#links.get(peer);
-    return link?.connection !== undefined && link.address === this.#parts.addressOf(peer);
+    if (link?.connection === undefined || link.silence.ticks > HEARD_TICKS_MAX) return false;
+    return link.address === this.#parts.addressOf(peer);
   }
 
   /** Closes the connection to a peer, if there is one: the next message makes another. */
@@ -183,7 +191,8 @@ export class MessageLinks<Message> {
     }
     known?.connection?.close();
     const link: Link<Message> = {
-      address, connection: undefined, early: [], notBeforeMs: 0, use: this.#uses, unnoticedBytes: 0,
+      address, connection: undefined, silence: { ticks: 0 }, early: [], notBeforeMs: 0,
+      use: this.#uses, unnoticedBytes: 0,
     };
     this.#links.set(peer, link);
     if (this.#links.size > LINKS_MAX) {
@@ -210,13 +219,12 @@ export class MessageLinks<Message> {
       link.notBeforeMs = clock.monotonicMs() + PAUSE_MS;
     };
     const isCurrent = (): boolean => !this.#isClosed && this.#links.get(peer) === link;
-    let silence: Silence = { ticks: 0 };
-    const onFrame = (): void => void (silence.ticks = 0);
+    const onFrame = (): void => void (link.silence.ticks = 0);
     transport.connect(link.address, { onFrame, onClose: forget }).then(
       (connection) => {
         link.connection = connection;
         if (!isCurrent()) return connection.close();
-        silence = this.#keepAlive.watch(connection, () => isCurrent() && this.hangUp(peer));
+        link.silence = this.#keepAlive.watch(connection, () => isCurrent() && this.hangUp(peer));
         for (const each of link.early.splice(0)) this.send(peer, each);
       },
       (error: unknown) => {

@@ -476,6 +476,29 @@ it.each([
   expect(hangUp).not.toHaveBeenCalled();
 });
 
+describe.for([['follower', 'c'], ['observer', 'd']])('on a wan, the %s', ([role, id]) => {
+  it.for([0, 800, 1_600, 2_400, 3_200])(
+    'ROUTE-6: keeps a lease of %i ms when its connection to the leader falls silent',
+    async (ageMs) => {
+      const those = new ClusterMachines({ timings: swimPresets.wan, votersMax: 3 });
+      const { machines, nodes } = await started(['a', 'b', 'c', 'd'], those);
+      const { consensus } = nodes.find(({ node }) => node === id) as Cluster;
+      const lease = await machines.pass(consensus.lease('turn'));
+      await machines.time.run(ageMs);
+      expect(consensus.status()).toMatchObject({ role, leader: 'a' });
+      const send = machines.network.send.bind(machines.network);
+      machines.network.send = (end, bytes, arrive) => {
+        const isOwn = [end, end.peer].some(({ host, remote }) => host === id && remote === 'a');
+        if (!isOwn) send(end, bytes, arrive);
+      };
+      for (let ms = 0; ms < 25_000; ms += 100) {
+        await machines.time.run(100);
+        expect(lease.isHeld()).toBe(true);
+      }
+    },
+  );
+});
+
 it.each([
   ['lan', swimPresets.lan, 50],
   ['wan', swimPresets.wan, 100],

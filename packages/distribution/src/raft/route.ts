@@ -11,6 +11,8 @@
  *   a notice is back that followed the question: then that, or its answer, may have been lost.
  * ROUTE-5: an observer may reach a leader that does not reach it. Once a read has come by a guide,
  *   answers go back that way too, until one comes directly while the leader has a connection.
+ * ROUTE-6: a connection is no way once its beats are missed. It may be kept through a pause of the
+ *   network that is as long as a lease, so a detour does not wait until it is given up.
  */
 import type { MessageLinks } from '../message-links.js';
 import { attempt } from './attempt.js';

@@ -42,6 +42,8 @@ export interface ArrivalEvents {
   refused(connection: Connection, reason: LinkRefusal): void;
   /** A node begins or goes on with a session. */
   met(greeting: Greeting): void;
+  /** A node has given up a connection that was still open here (LINK-4). */
+  replaced(from: string): void;
   /** Before the frame that came with the receipt. */
   confirmed(from: string, receipt: Receipt): void;
 }
@@ -156,7 +158,10 @@ export class Arrivals {
     }
     const { from } = greeting;
     const replaced = this.#senders.get(from)?.connection;
-    if (replaced !== undefined) this.#dismiss(replaced);
+    if (replaced !== undefined) {
+      if (this.#connections.has(replaced)) this.#events.replaced(from);
+      this.#dismiss(replaced);
+    }
     this.#senders.delete(from);
     this.#senders.set(from, sender);
     sender.connection = connection;

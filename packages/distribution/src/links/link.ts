@@ -3,6 +3,11 @@
  *
  * Invariant: it has one connection at a time, and makes no other before the last one has closed.
  * So what was sent as it is and comes back is in no buffer any more, and may be changed.
+ *
+ * LINK-4: connections fall silent together. When the node has replaced its own and no end of that
+ *   was seen here, this one is in doubt until it answers: its silence counts from its last answer,
+ *   not from when frames began to wait. So it too is kept for `silenceMs` after each answer, and
+ *   two nodes cannot drive each other to connect again and again.
  */
 import { RuntimeError } from '@ganglion/runtime';
 import type { Connection } from '@ganglion/runtime/contract';
@@ -18,6 +23,9 @@ import { sendOrClose } from './send-or-close.js';
 
 /** For a node to answer a greeting. */
 export const GREETING_MS = 5_000;
+
+/** For a connection in doubt to acknowledge a first byte: two round trips between regions. */
+const DOUBT_MS = 1_000;
 
 /** From one attempt to connect to the next: doubled each time, less up to a half at random. */
 const PAUSE = Object.freeze({ minMs: 50, maxMs: 5_000 });
@@ -49,6 +57,8 @@ export class Link {
   #phase: Phase = 'idle';
   /** When the phase began, or the node last answered in it. */
   #heardMs = 0;
+  /** LINK-4: it is in doubt while this is the later of the two. */
+  #doubtedMs = -Infinity;
   #connection: Connection | undefined;
   #closed: (() => void) | undefined;
   /** When the first frame began to wait, or the last one arrived. */
@@ -118,6 +128,11 @@ export class Link {
     this.#outbox.confirm(receipt);
   }
 
+  /** LINK-4. */
+  doubt(): void {
+    this.#doubtedMs = this.#options.clock.monotonicMs();
+  }
+
   /** Whether it has been of no use for too long: what waits does not arrive, or nothing waits. */
   isSpent(nowMs: number): boolean {
     const { giveUpMs, idleMs, awaits } = this.#options;
@@ -129,9 +144,7 @@ export class Link {
   tick(nowMs: number): void {
     if (this.#outbox.count === 0) return;
     this.#recallRider();
-    const { silenceMs } = this.#options;
-    const silentMs = nowMs - Math.max(this.#heardMs, this.#progressMs);
-    const isSilent = this.#phase === 'open' && silentMs >= silenceMs;
+    const isSilent = this.#phase === 'open' && this.#isSilent(nowMs);
     const isUnanswered = this.#phase === 'greeting' && nowMs - this.#heardMs >= GREETING_MS;
     if (isSilent || isUnanswered) this.#close();
     else if (this.#phase === 'idle') this.#connect();
@@ -156,6 +169,12 @@ export class Link {
     }
     if (earlier !== undefined) await earlier;
     this.#outbox.end();
+  }
+
+  #isSilent(nowMs: number): boolean {
+    const { silenceMs } = this.#options;
+    const patienceMs = this.#doubtedMs > this.#heardMs ? Math.min(DOUBT_MS, silenceMs) : silenceMs;
+    return nowMs - this.#heardMs >= silenceMs && nowMs - this.#progressMs >= patienceMs;
   }
 
   #enter(phase: Phase): void {

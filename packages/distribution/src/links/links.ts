@@ -87,6 +87,7 @@ class NodeLinks implements Links {
       met: ({ from, boot }) => {
         if ((this.#links.get(from)?.boot ?? boot) < boot) this.forget(from);
       },
+      replaced: (from) => this.#links.get(from)?.doubt(),
       confirmed: (from, receipt) => {
         this.#links.get(from)?.confirm(receipt);
         for (const [link, { to }] of this.#ends) if (to === from) link.confirm(receipt);

@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { clearImmediate, setImmediate } from 'node:timers';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { child, createActorSystem, supervisor } from '@ganglion/actors';
@@ -620,4 +621,24 @@ test('WORKERS-8: at a stop, a terminate has its reply from another worker', asyn
   await system.spawn(Auditor, counter, { worker: 0 }).ask.ready();
   await system.stop();
   expect(bytesOf(arena)[0]).toBe(7);
+});
+
+test('ACTORS-T2: the main thread yields to libuv, though a reply is always there', async () => {
+  const [askers, rounds] = [100, 8];
+  const room = (await start({ workers: 1, heapMiB: 128 })).spawn(Room, { name: 'hall' });
+  // An answer takes longer to read than to write.
+  room.tell.join({ user: 'ada', note: 'é'.repeat(100_000) });
+  const answers = { sinceTurn: 0, most: 0 };
+  const turn = (): void => {
+    answers.sinceTurn = 0;
+    next = setImmediate(turn);
+  };
+  let next = setImmediate(turn);
+  await Promise.all(Array.from({ length: askers }, async () => {
+    for (let round = 0; round < rounds; round += 1) {
+      await room.ask.find({ user: 'ada' });
+      answers.most = Math.max(answers.most, ++answers.sinceTurn);
+    }
+  })).finally(() => clearImmediate(next));
+  expect(answers.most).toBeLessThanOrEqual(4 * askers);
 });

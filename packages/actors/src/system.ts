@@ -1,4 +1,5 @@
 /** The actor system, as the main thread holds it: a client with its own inbox (ACTORS-T1). */
+import { setImmediate } from 'node:timers/promises';
 import { nodeRuntime } from '@ganglion/runtime';
 import type { Runtime, Thread } from '@ganglion/runtime/contract';
 import { controlDataOf, sizesOf } from './control-data.js';
@@ -40,6 +41,9 @@ import { Trees } from './tree/trees.js';
 import { workerKills } from './worker-kills.js';
 import { exit, requireRef } from './worker/relating.js';
 import { isForOtherNode, placementOf } from './worker-threads.js';
+
+/** As in a worker's loop (ACTORS-T2). */
+const YIELD_MS = 1;
 
 /**
  * Reserves the memory, starts the control thread and the workers.
@@ -350,9 +354,16 @@ class MainSystem implements ActorSystem {
 
   /** Settles asks as their replies come, and tells as there is room. */
   async #pump(): Promise<void> {
+    const { clock } = this.#thread;
+    let yieldedMs = clock.monotonicMs();
     while (this.#state !== 'stopped') {
       drainInbox(this.#thread);
       if (this.#thread.waits.size > 0) this.#thread.waits.retry();
+      // While a reply is always there it never sleeps, and promises alone keep libuv out.
+      if (clock.monotonicMs() - yieldedMs >= YIELD_MS) {
+        await setImmediate();
+        yieldedMs = clock.monotonicMs();
+      }
       await this.#sleeper.sleep(() => this.#state === 'stopped' || this.#thread.waits.isCalled);
     }
   }

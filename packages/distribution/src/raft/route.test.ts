@@ -6,15 +6,19 @@ import { isNotice } from './group-message.js';
 import { Route } from './route.js';
 
 const CALL = { kind: 'submit', to: 'leader', commands: [] } as const;
+const SNAPSHOT = {
+  index: 1, term: 1, data: new Uint8Array(),
+  configuration: { voters: ['a'], learners: [], outgoing: [] },
+};
 
 /** The node `own`, which has no connection to its leader. */
 function scene(role: RaftStatus['role'] = 'follower') {
   const sent: GroupMessage[] = [];
   const status = { role, term: 1, leader: 'leader', committed: 0, lastIndex: 0 };
-  const state = { isConnected: false };
+  const state = { isConnected: false, questions: 0 };
   const route = new Route(
     { id: 'own', random: seededRandom(1), contacts: () => [] },
-    { status, fetch: () => undefined, read: () => undefined },
+    { status, fetch: () => void (state.questions += 1), read: () => undefined },
     { send: (_peer, message) => void sent.push(message), isConnected: () => state.isConnected },
   );
   const answer = (from: string, leader: string | undefined): void => route.hear({
@@ -77,6 +81,21 @@ it('ROUTE-4: a guide lasts for 20 ticks after it has passed a notice back', () =
   route.hearEcho({ kind: 'echo', to: 'own', questions: 0 }, 'a');
   pass(20);
   expect([firstHop(), pass(1), firstHop()]).toEqual(['a', [], 'leader']);
+});
+
+it.for([
+  ['entries', { entries: [{ kind: 'empty', index: 1, term: 1 }], snapshot: undefined }],
+  ['a snapshot', { entries: [], snapshot: SNAPSHOT }],
+] as const)('ROUTE-7: an answer with %s that comes again brings no question', ([, log]) => {
+  const { route, status, state } = scene('observer');
+  const answer = { kind: 'fetched', from: 'a', to: 'own', term: 1, leader: 'leader' } as const;
+  route.fetch(['a'], true);
+  status.committed = 1;
+  for (let copy = 0; copy < 3; copy++) {
+    route.hear({ ...answer, ...log, committed: 9 }, undefined);
+    route.fetch(['a'], true);
+  }
+  expect(state.questions).toBe(2);
 });
 
 it('ROUTE-4: a notice follows only those questions that have left', () => {

@@ -13,6 +13,8 @@
  *   answers go back that way too, until one comes directly while the leader has a connection.
  * ROUTE-6: a connection is no way once its beats are missed. It may be kept through a pause of the
  *   network that is as long as a lease, so a detour does not wait until it is given up.
+ * ROUTE-7: an answer to an earlier question brings no new one. Else each that came late or twice
+ *   would begin a chain of its own, for as long as the log grows (RFC 1123, section 4.2.3.1).
  */
 import type { MessageLinks } from '../message-links.js';
 import { attempt } from './attempt.js';
@@ -52,6 +54,8 @@ export class Route {
   #guide: Guide | undefined;
   /** Those for the log that have left; one may first wait for the disk. */
   #questions = 0;
+  /** What was committed here at the last of them. */
+  #askedIndex = 0;
   #cutTicks = 0;
   /** Of the latest detour, until the leader is reached again. */
   #via: string | undefined;
@@ -99,7 +103,9 @@ export class Route {
   /** Asks for the log, if it is time. @see Source.next */
   fetch(members: readonly string[], isWaiting: boolean): void {
     const source = this.#source.next(members, isWaiting);
-    if (source !== undefined) this.#node.fetch(source, isWaiting);
+    if (source === undefined) return;
+    this.#askedIndex = this.#node.status.committed;
+    this.#node.fetch(source, isWaiting);
   }
 
   /**
@@ -161,8 +167,10 @@ export class Route {
     // A leader that does not hear this node sends it entries, but not that they are committed.
     else if (!leads || !this.#isCut) this.#source.coming(from, leads);
     if (message.kind !== 'fetched') return;
-    const { leader, committed } = message;
-    this.#source.answered(from, leader !== undefined, committed > this.#node.status.committed);
+    const { leader, committed, snapshot, entries } = message;
+    const isEarlier = ((snapshot ?? entries[0])?.index ?? Infinity) <= this.#askedIndex;
+    if (isEarlier) this.#source.delayed(from);
+    else this.#source.answered(from, leader !== undefined, committed > this.#node.status.committed);
     const isGuide = leader !== undefined && leader !== this.#id;
     this.#guide = isGuide ? { via: from, leader, ticks: 0 } : undefined;
   }

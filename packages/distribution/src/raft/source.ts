@@ -87,7 +87,7 @@ export class Source {
     if (from === this.#asked) this.#quietTicks = Infinity;
   }
 
-  /** What was sent before the last question is only now reaching a node. */
+  /** What was sent before the last question is only now reaching a node, or being answered. */
   delayed(to: string): void {
     if (to === this.#asked) this.#ticks = 0;
   }

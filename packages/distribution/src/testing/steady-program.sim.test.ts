@@ -60,6 +60,14 @@ const FAULTS: readonly {
     sentence: /n\d fails to read with DISTRIBUTION_NO_QUORUM after/,
   },
   {
+    what: 'STEADY-1: commands that never get their index',
+    changes: () => {
+      const error = new DistributionError('DISTRIBUTION_OUTCOME_UNKNOWN', 'on request');
+      return { propose: () => Promise.reject(error) };
+    },
+    sentence: /n\d fails to propose with DISTRIBUTION_OUTCOME_UNKNOWN after/,
+  },
+  {
     what: 'STEADY-1: a lease that lapses',
     changes: (sound) => ({
       lease: async (name): Promise<Lease> => {

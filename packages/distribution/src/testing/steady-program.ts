@@ -1,9 +1,10 @@
 /**
- * Processes that keep a lease each, and call the cluster's log without a rest, also as all heals.
- * A pause would mend what is stuck only as long as calls follow each other.
+ * Processes that keep a lease each, and most of which call the cluster's log without a rest, also
+ * as all heals. A pause would mend what is stuck only as long as calls follow each other.
  *
  * STEADY-1: after a window each process has CALM_MS in which no call fails or takes longer than
- *   CALL_MS_MAX, and its lease is held.
+ *   CALL_MS_MAX, and its lease is held. A command may end without its index, but not each for as
+ *   long as that: logs here keep so short a trail that sound observers get snapshots.
  * STEADY-2: a read knows of each command that was acknowledged before it began.
  */
 import type { Consensus, Lease } from '../contract.js';
@@ -14,26 +15,37 @@ import type { ClusterProgram, SimulatedMember, SimulationScene } from './cluster
 /** More than a lease lasts that is not renewed. */
 const CALM_MS = 12_000;
 const CALL_MS_MAX = 2_000;
-/** Between two calls: less than any time after which a node asks again. */
-const PAUSE_MS_MAX = 100;
 const LOOK_MS = 100;
-const KINDS = ['read', 'propose'] as const;
-/** One of so many commands is so long that a notice goes before it. */
-const LONG_SHARE = 256;
-const COMMAND_BYTES = { short: 8, long: 12_000 } as const;
 const EXPECTED: readonly string[] =
   ['DISTRIBUTION_NO_QUORUM', 'DISTRIBUTION_OUTCOME_UNKNOWN', 'DISTRIBUTION_STOPPED'];
 
-type Kind = (typeof KINDS)[number];
+/** Calls of one kind, which do not wait for each other. */
+interface Habit {
+  readonly kind: 'read' | 'propose';
+  /** Of a command. */
+  readonly bytes: number;
+  readonly pauseMsMax: number;
+  /** One process of so many has it in a window: a call of one kind may help another along. */
+  readonly odds: number;
+}
+
+/** The rare ones make so many bytes that notices follow each other within a node's patience. */
+const HABITS: readonly Habit[] = [
+  { kind: 'read', bytes: 0, pauseMsMax: 100, odds: 2 },
+  { kind: 'read', bytes: 0, pauseMsMax: 4, odds: 10 },
+  { kind: 'propose', bytes: 8, pauseMsMax: 100, odds: 3 },
+  { kind: 'propose', bytes: 2_000, pauseMsMax: 100, odds: 10 },
+];
 
 interface Process {
   readonly member: SimulatedMember;
   readonly consensus: Consensus;
-  /** What it calls in this window: a call of one kind may help the other along. */
-  kinds: readonly Kind[];
-  /** When the calls began that have not ended. */
-  readonly calls: Map<Kind, number>;
+  habits: readonly Habit[];
+  /** Those that have not ended, the oldest first. */
+  readonly calls: Set<{ readonly kind: Habit['kind']; readonly sinceMs: number }>;
   lease: Lease | undefined;
+  /** Since when all its commands have ended without their index. */
+  unknownMs: number | undefined;
   /** The last thing that was not calm. */
   trouble: { readonly text: string; readonly atMs: number };
 }
@@ -51,12 +63,13 @@ class SteadyProgram implements ClusterProgram {
 
   async run(member: SimulatedMember): Promise<void> {
     const process: Process = {
-      member, consensus: topic(member.cluster.consensus, 'steady'), kinds: this.#drawKinds(),
-      calls: new Map(), lease: undefined, trouble: this.#troubleNow('has just begun'),
+      member, consensus: topic(member.cluster.consensus, 'steady'), habits: this.#drawHabits(),
+      calls: new Set(), lease: undefined, unknownMs: undefined,
+      trouble: this.#troubleNow('has just begun'),
     };
     this.#nodes = member.nodes;
     this.#processes.set(member.id, process);
-    const loops = KINDS.map((kind) => this.#keepCalling(process, kind));
+    const loops = HABITS.map((habit, n) => this.#keepCalling(process, habit, `habit ${n}`));
     await Promise.all([...loops, this.#keepLease(process)]);
   }
 
@@ -75,7 +88,7 @@ class SteadyProgram implements ClusterProgram {
   }
 
   checkWindow(): void {
-    for (const process of this.#processes.values()) process.kinds = this.#drawKinds();
+    for (const process of this.#processes.values()) process.habits = this.#drawHabits();
   }
 
   finish(): Readonly<Record<string, number>> {
@@ -84,29 +97,39 @@ class SteadyProgram implements ClusterProgram {
 
   #look(process: Process, nowMs: number): void {
     if (process.lease?.isHeld() !== true) process.trouble = this.#troubleNow('lacks its lease');
-    for (const [kind, calledMs] of process.calls)
-      if (nowMs - calledMs > CALL_MS_MAX) process.trouble = this.#troubleNow(`waits to ${kind}`);
+    const [oldest] = process.calls;
+    if (oldest !== undefined && nowMs - oldest.sinceMs > CALL_MS_MAX)
+      process.trouble = this.#troubleNow(`waits to ${oldest.kind}`);
   }
 
-  async #keepCalling(process: Process, kind: Kind): Promise<never> {
-    const { id, parts } = process.member;
-    const random = parts.random.fork(`steady ${kind}`);
-    for (;;) {
-      await parts.timers.sleep(random.below(PAUSE_MS_MAX));
-      if (!process.kinds.includes(kind)) continue;
-      process.calls.set(kind, this.#scene.clock.monotonicMs());
-      try {
-        if (kind === 'read') await this.#read(process);
-        else await this.#propose(process, random.below(LONG_SHARE) === 0 ? 'long' : 'short');
-      } catch (error) {
-        const code = expectedCode(error);
-        const text = `fails to ${kind} with ${code}`;
-        this.#scene.note(`${id} ${text}`);
-        // It is committed. Logs here keep so short a trail that sound observers get snapshots.
-        if (code !== 'DISTRIBUTION_OUTCOME_UNKNOWN') process.trouble = this.#troubleNow(text);
-      }
-      process.calls.delete(kind);
+  /** Rejects as soon as a call does. */
+  #keepCalling(process: Process, habit: Habit, label: string): Promise<never> {
+    const { timers, random } = process.member.parts;
+    const pauses = random.fork(label);
+    return new Promise((_resolve, reject) => {
+      const next = (): void => {
+        const isOn = process.habits.includes(habit);
+        if (isOn) this.#call(process, habit).catch(reject);
+        timers.after(isOn ? pauses.float() * habit.pauseMsMax : LOOK_MS, next);
+      };
+      next();
+    });
+  }
+
+  async #call(process: Process, { kind, bytes }: Habit): Promise<void> {
+    const call = { kind, sinceMs: this.#scene.clock.monotonicMs() };
+    process.calls.add(call);
+    try {
+      await (kind === 'read' ? this.#read(process) : this.#propose(process, bytes));
+    } catch (error) {
+      const code = expectedCode(error);
+      const text = `fails to ${kind} with ${code}`;
+      this.#scene.note(`${process.member.id} ${text}`);
+      const isExcused = kind === 'propose' && code === 'DISTRIBUTION_OUTCOME_UNKNOWN' &&
+        call.sinceMs - (process.unknownMs ??= call.sinceMs) < CALL_MS_MAX;
+      if (!isExcused) process.trouble = this.#troubleNow(text);
     }
+    process.calls.delete(call);
   }
 
   async #read({ member, consensus }: Process): Promise<void> {
@@ -118,11 +141,12 @@ class SteadyProgram implements ClusterProgram {
       this.#scene.violate(`a stale read: ${member.id} knows ${committedIndex} of ${before}`);
   }
 
-  async #propose({ member, consensus }: Process, size: keyof typeof COMMAND_BYTES): Promise<void> {
-    const index = await consensus.propose(new Uint8Array(COMMAND_BYTES[size]));
+  async #propose(process: Process, bytes: number): Promise<void> {
+    const index = await process.consensus.propose(new Uint8Array(bytes));
+    process.unknownMs = undefined;
     this.#counts.proposals += 1;
     this.#acknowledged = Math.max(this.#acknowledged, index);
-    this.#scene.note(`${member.id} has proposed ${index}`);
+    this.#scene.note(`${process.member.id} has proposed ${index}`);
   }
 
   async #keepLease(process: Process): Promise<never> {
@@ -140,8 +164,8 @@ class SteadyProgram implements ClusterProgram {
     }
   }
 
-  #drawKinds(): readonly Kind[] {
-    return KINDS.filter(() => this.#scene.random.below(2) === 0);
+  #drawHabits(): readonly Habit[] {
+    return HABITS.filter(({ odds }) => this.#scene.random.below(odds) === 0);
   }
 
   #troubleNow(text: string): Process['trouble'] {

@@ -51,7 +51,9 @@ export class Answers {
 
   /** The one that was entered last is in its mailbox. */
   expect(question: Question): void {
-    if (question.peer.state !== 'gone') this.#questions.set(this.#ticket, question);
+    if (question.peer.state === 'gone') return;
+    this.#questions.set(this.#ticket, question);
+    question.peer.owed.toCome += 1;
   }
 
   /** An actor here has answered the ask of another node. The reply's slot is given back. */
@@ -83,6 +85,7 @@ export class Answers {
   }
 
   #reply({ peer, number, result }: Question, slot: number): void {
+    peer.owed.toCome -= 1;
     const [detail, given] = readOutcome(this.#thread, slot);
     try {
       const { payload, rest } = this.#border.leave(peer, answerOf(result, detail), given);

@@ -2,7 +2,7 @@
  * Messages of other nodes for actors of this one.
  *
  * INCOMING-1: messages of one node to one actor are queued in the order in which they came. What a
- *   full mailbox refuses waits here, or a full heap (RESERVE-1); from so much on as PAUSE says the
+ *   full mailbox refuses waits here, as by BACKLOG-1 and OWED-1; from so much on as PAUSE says the
  *   node keeps the rest. It is told again at each multiple of that, for a reference that was bound
  *   anew knows of no pause.
  * INCOMING-2: every ask is answered: by its actor, or here if there is no such actor or message, or
@@ -30,6 +30,7 @@ import type { ActorThread } from '../thread.js';
 import { takeBlock } from '../value-message.js';
 import { Answers } from './answers.js';
 import type { Attachments } from './attachments.js';
+import { Backlogs } from './backlogs.js';
 import { isPlain, valueOf } from './border.js';
 import type { Border } from './border.js';
 import { Bursts } from './bursts.js';
@@ -37,7 +38,6 @@ import type { Cargo } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import type { Frame, FrameReader, FrameRun } from './frame.js';
-import { HeapReserve } from './heap-reserve.js';
 import type { Peer } from './peer.js';
 import { RunBuffers } from './run-buffers.js';
 import type { Shapes } from './shapes.js';
@@ -71,7 +71,7 @@ export class IncomingMail {
   readonly #attachments: Attachments;
   readonly #cargo: Cargo;
   readonly #bursts: Bursts;
-  readonly #reserve: HeapReserve;
+  readonly #backlogs: Backlogs;
   readonly #onPut: (own: IdWords) => void;
   readonly #buffers = new RunBuffers();
   /** In the order of their turns. */
@@ -95,7 +95,7 @@ export class IncomingMail {
     this.#attachments = attachments;
     this.#cargo = cargo;
     this.#bursts = new Bursts(thread);
-    this.#reserve = new HeapReserve(thread);
+    this.#backlogs = new Backlogs(thread);
     this.answers = new Answers(thread, border, attachments);
   }
 
@@ -231,7 +231,8 @@ export class IncomingMail {
       return this.#refuse(peer, frame, 'ACTORS_BEHAVIOUR_UNKNOWN', text);
     }
     if (this.#thread.mail.roomOf(own.low, own.high) === 0) return false;
-    if (!this.#reserve.admits(own, frame.payloadBytes)) return false;
+    if (!this.#backlogs.admits(own.low, frame.payloadBytes)) return false;
+    if (frame.kind === FrameKind.ask && peer.state !== 'gone' && peer.owed.isFull) return false;
     try {
       const isUnnamedTell = frame.kind === FrameKind.tell && frame.number === 0;
       if (isUnnamedTell && isPlain(message) && frame.attachment === undefined)
@@ -301,7 +302,7 @@ export class IncomingMail {
     }
     if (block !== 0) this.#attachments.settle(large, block, isSent);
     if (!isSent) throw new ActorsError('ACTORS_EXITED', 'the actor has ended');
-    this.#reserve.sent(own, large.length, slot, block);
+    this.#backlogs.add(own.low, large.length, slot, block);
     if (isAsk) this.answers.expect({ peer, number: frame.number, result: message.result });
   }
 

@@ -6,6 +6,7 @@ import type { IdWords } from '../spawn.js';
 import { EndedStandIns } from './ended-stand-ins.js';
 import { FrameKind } from './frame.js';
 import type { Frame, PlainTell } from './frame.js';
+import { OwedAnswers } from './owed-answers.js';
 import type { Pack, PackTarget, Parcel } from './pack.js';
 import { Unlinks } from './unlinks.js';
 
@@ -67,6 +68,7 @@ export class Peer implements PackTarget {
   /** By the number of its request, who is linked to that there, and its exit (tethers.ts). */
   readonly tethers = new Map<number, Pick<Frame, 'fromLow' | 'fromHigh' | 'detail'>>();
   readonly unlinks = new Unlinks();
+  readonly owed: OwedAnswers = new OwedAnswers(() => this.arrivedBytes);
   /** Watches actors of this node on its behalf (watches.ts); made at the first. */
   deputy: IdWords | undefined;
   /** Bytes of all parcels so far. */
@@ -129,7 +131,10 @@ export class Peer implements PackTarget {
   send(kind: number, fields: Partial<Frame>, attachment?: Uint8Array): void {
     if (this.state === 'gone') return; // LOSS-1; no mail comes this far, and so no attachment
     this.#pack.add(this, kind, fields, attachment);
-    if (kind === FrameKind.letter || kind === FrameKind.bounce) this.#returnedBytes = this.#mark();
+    if (kind === FrameKind.reply)
+      this.owed.add(this.#mark(), (attachment ?? fields.payload)?.length ?? 0);
+    else if (kind === FrameKind.letter || kind === FrameKind.bounce)
+      this.#returnedBytes = this.#mark();
     else if (kind === FrameKind.pause && this.arrivedBytes >= this.#pause.givenBytes)
       this.#pause = { givenBytes: this.#mark(), queuedBytes: this.queuedBytes };
   }
@@ -155,9 +160,11 @@ export class Peer implements PackTarget {
     if (this.waits) this.#onFull();
   }
 
-  /** False while it should get no more mail. */
+  /** False while it should get no more mail (OWED-2). */
   get hasRoom(): boolean {
-    return this.#waiting.length === 0 && this.#seat.bufferedBytes(this.id) < BUFFERED_BYTES_MAX;
+    if (this.waits) return false;
+    const buffered = this.#seat.bufferedBytes(this.id);
+    return buffered < BUFFERED_BYTES_MAX || buffered - this.owed.bytes < BUFFERED_BYTES_MAX;
   }
 
   /** Gives up what waits. */

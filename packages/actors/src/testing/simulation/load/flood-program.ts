@@ -27,7 +27,7 @@ const SIZES = { heapMiB: 16, mailboxCapacity: 64 };
 const WORK_MS = 40;
 /** The nodes that are members first; others only have sinks. */
 const SENDERS_MAX = 5;
-/** At worst each has one large message in a whole mailbox, in turns (RESERVE-1, INCOMING-7). */
+/** At worst each has one large message in a whole mailbox, in turns (BACKLOG-1, INCOMING-7). */
 const SERVED_MS_MAX = SENDERS_MAX * (SIZES.mailboxCapacity / 2) * WORK_MS;
 const CALM_MS = 2 * SERVED_MS_MAX;
 

@@ -8,6 +8,7 @@ import { inspectActor } from '../inspect.js';
 import { ThreadBlock } from '../layouts.js';
 import type { ActorRefObject } from '../ref-object.js';
 import type { IdWords } from '../spawn.js';
+import { Backlogs } from './backlogs.js';
 import { FrameKind } from './frame.js';
 
 const HEAP_MIB = 16;
@@ -50,20 +51,21 @@ function scene(): Scene {
   };
 }
 
-/** Leaves less than the reserve, for good. */
-function occupy({ system: { main } }: Near): void {
-  while (main.memory.blocks.hasFreeSegments(HEAP_MIB / 4)) main.heap.allocate(2 ** 20);
+/** Leaves so many segments free. */
+function occupy({ system: { main } }: Near, free: number): void {
+  while (main.memory.blocks.hasFreeSegments(free + 1)) main.heap.allocate(2 ** 20);
 }
 
 function stepAllButWorkers({ system: { ends, workers } }: Near): void {
   for (const end of ends) if (!workers.some((worker) => worker === end)) end.step();
 }
 
-test('RESERVE-1: a backlog leaves room for other actors, and for this node', async () => {
+test('BACKLOG-1: a backlog leaves room for other actors, and for this node', async () => {
   const node = scene();
   const [slow, idle] = [await node.spawn(0), await node.spawn(1)];
+  occupy(node, 12);
   node.ask(slow, 60, 300_000);
-  expect(node.queued(slow), 'two in each segment').toBeGreaterThanOrEqual(HEAP_MIB);
+  expect(node.queued(slow), 'two in each segment, and half of those').toBe(13);
   node.ask(idle, 1, 900_000);
   expect(node.queued(idle)).toBe(1);
   expect(node.system.main.heap.tryAllocate(900_000)).not.toBe(0);
@@ -71,52 +73,74 @@ test('RESERVE-1: a backlog leaves room for other actors, and for this node', asy
   expect(node.answered().filter((number) => number < 60)).toEqual([...Array(60).keys()]);
 });
 
-test.each([[16_000, 20], [17_000, 1]])('RESERVE-1: of %i bytes, %i go at once', async (
-  length, count,
-) => {
+test.each([
+  [16_000, 64], [17_000, 31], [900_000, 1],
+])('BACKLOG-1, -2: of %i bytes, %i take the last segment', async (length, count) => {
   const node = scene();
   const own = await node.spawn(0);
-  occupy(node);
-  node.ask(own, 20, length);
+  occupy(node, 1);
+  node.ask(own, 64, length);
   expect(node.queued(own)).toBe(count);
   await node.system.settle();
-  expect(node.answered()).toHaveLength(20);
+  expect(node.answered()).toHaveLength(64);
 });
 
-test('RESERVE-1: all go as soon as the reserve is free again', async () => {
+test('BACKLOG-1: what is small does not wait for it', async () => {
   const node = scene();
-  const { main } = node.system;
   const own = await node.spawn(0);
-  const blocks = [1, 2, 3, 4].map(() => main.heap.allocate(2 ** 20));
-  occupy(node);
-  node.ask(own, 20, 20_000);
-  expect(node.queued(own)).toBe(1);
-  for (const block of blocks) main.heap.free(block);
+  node.ask(await node.spawn(1), 1, 1_000); // for a segment of small blocks
+  occupy(node, 1);
+  node.ask(own, 1, 900_000);
+  node.ask(own, 1, 1_000);
+  expect(node.queued(own)).toBe(2);
+});
+
+test('BACKLOG-1: it is filled up as it is handled, and grows with what comes free', async () => {
+  const node = scene();
+  const { heap } = node.system.main;
+  const own = await node.spawn(0);
+  const blocks = [1, 2, 3, 4].map(() => heap.allocate(2 ** 20));
+  occupy(node, 7);
+  node.ask(own, 20, 900_000);
+  expect(node.queued(own)).toBe(4);
+  node.system.step(0, 1);
   stepAllButWorkers(node);
-  expect(node.queued(own)).toBe(20);
+  expect(node.answered()).not.toEqual([]);
+  expect(node.queued(own)).toBe(4);
+  for (const block of blocks) heap.free(block);
+  heap.trim();
+  stepAllButWorkers(node);
+  expect(node.queued(own)).toBe(6);
 });
 
-test('RESERVE-1: the next does not wait for the mail of others', async () => {
+test('BACKLOG-2: the next does not wait until the mail of others has ended', async () => {
   const node = scene();
-  const { system } = node;
   const own = await node.spawn(0);
-  occupy(node);
-  node.ask(own, 5, 20_000);
+  occupy(node, 2);
+  node.ask(own, 5, 900_000);
   for (let turn = 0; turn < 30; turn++) {
     while (node.queued(own) < 3) own.ref.tell.add({ by: 1 });
-    system.step(0, 1);
+    node.system.step(0, 1);
     stepAllButWorkers(node);
   }
   expect(node.answered()).toHaveLength(5);
 });
 
-test('RESERVE-1: threads that sleep are woken, for they have what others freed', async () => {
+test('SLEEPER-1: threads that sleep are woken after one has had to wait', async () => {
   const node = scene();
-  const own = await node.spawn(0);
-  occupy(node);
+  const [slow, idle] = [await node.spawn(0), await node.spawn(1)];
   const { mail } = node.system.main;
   const sleeping = mail.threadBlock + ThreadBlock.word.sleeping;
+  occupy(node, 2);
   mail.words[sleeping] = 1;
-  node.ask(own, 1, 20_000);
+  node.ask(slow, 2, 900_000);
+  expect(mail.words[sleeping]).toBe(1);
+  node.ask(idle, 1, 20_000);
   expect(mail.words[sleeping]).toBe(0);
+});
+
+test('backlogs that have ended are forgotten', () => {
+  const backlogs = new Backlogs(near().system.main);
+  for (let low = 1; low <= 1_000; low++) backlogs.add(low, 20_000, 1, 1);
+  expect(backlogs.size).toBeLessThanOrEqual(64);
 });

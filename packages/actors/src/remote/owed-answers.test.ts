@@ -1,0 +1,82 @@
+/** Answers for a node that is the test's, and to which little arrives. */
+import { expect, test } from 'vitest';
+import type { ActorRef } from '../contract/ref.js';
+import { FAR, near, settled, standIn, Total } from '../fixtures/near-node.js';
+import type { ActorRefObject } from '../ref-object.js';
+import { FrameKind } from './frame.js';
+import { BYTES_MAX, OwedAnswers } from './owed-answers.js';
+
+/** The number of `line` among the messages of Total. */
+const LINE = 6;
+const LENGTH = 500_000;
+const FITTING = Math.ceil(BYTES_MAX / LENGTH);
+
+async function scene() {
+  const node = near({ heapMiB: 64 });
+  const { link, system } = node;
+  const here = system.spawn(0, Total);
+  const own = { low: (here as ActorRef as ActorRefObject).low, high: 1 << 16 };
+  const there = await standIn(node, 7);
+  const onTheWay: number[] = [];
+  const send = link.send.bind(link);
+  link.send = (to, frames, attachment) => {
+    onTheWay.push(frames.length + (attachment?.length ?? 0));
+    send(to, frames, attachment);
+  };
+  link.bufferedBytes = () => onTheWay.reduce((sum, bytes) => sum + bytes, 0);
+  const payload = new Uint8Array(Uint32Array.of(LENGTH).buffer);
+  const pass = async (): Promise<void> => {
+    await system.time.run(100);
+    await system.settle();
+  };
+  return {
+    link, system, here, own, there, onTheWay, pass,
+    count: (kind: number) => link.sent.filter((frame) => frame.kind === kind).length,
+    ask: (times: number) => {
+      const ask = { ...own, detail: LINE, fromLow: 5_000, payload };
+      for (let number = 0; number < times; number++)
+        link.receive(FrameKind.ask, { ...ask, number });
+      return pass();
+    },
+  };
+}
+
+test('OWED-1: asks wait for room for their answers, and go as those arrive', async () => {
+  const { onTheWay, pass, count, ask } = await scene();
+  await ask(1);
+  await ask(60);
+  expect(count(FrameKind.reply)).toBe(FITTING);
+  onTheWay.splice(0, 5);
+  await pass();
+  expect(count(FrameKind.reply)).toBe(FITTING + 5);
+});
+
+test('OWED-1, INCOMING-4: those of a node that is gone hold up no mail behind them', async () => {
+  const { link, system, here, own, pass, ask } = await scene();
+  await ask(1);
+  await ask(60);
+  link.receive(FrameKind.tell, { ...own, payload: new Uint8Array([1, 0, 0, 0]) });
+  expect(await settled(system, here.ask.get())).toBe(0);
+  link.handler?.changed({ id: 'far', number: FAR, state: 'gone' });
+  await pass();
+  expect(await settled(system, here.ask.get())).toBe(1);
+});
+
+test('OWED-1: with no answer on its way none waits, however many are to come', () => {
+  let arrived = 0;
+  const owed = new OwedAnswers(() => arrived);
+  owed.toCome = 1_000;
+  owed.add(LENGTH, LENGTH);
+  expect(owed.isFull).toBe(true);
+  arrived = LENGTH;
+  expect(owed.isFull).toBe(false);
+});
+
+test('OWED-2: mail leaves although answers alone would fill the link', async () => {
+  const { link, there, pass, count, ask } = await scene();
+  await ask(40);
+  expect(link.bufferedBytes()).toBeGreaterThan(2 ** 24);
+  there.tell.add({ by: 1 });
+  await pass();
+  expect(count(FrameKind.tell)).toBe(1);
+});

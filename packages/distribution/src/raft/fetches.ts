@@ -31,6 +31,8 @@ export class Fetches {
   }
 
   add(from: string, index: number, waits: boolean): void {
+    // One that comes late must not take the place of the present one: see ROUTE-7.
+    if (index < (this.#waiting.get(from)?.index ?? 0)) return;
     const mayWait = waits && this.#waiting.size < WAITING_MAX;
     // Less than an election takes, so that who asks does not take a living leader for lost.
     const ticks = mayWait ? Math.floor(this.#options.electionTicks / 2) : 0;

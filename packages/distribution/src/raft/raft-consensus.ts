@@ -215,7 +215,8 @@ export class RaftConsensus implements Consensus {
     this.#electorate.tick(this.#node.status);
     if (role === 'leader') this.#reconfigure(this.#electorate.promotion(this.#configuration));
     for (const change of this.#changes.waiting) this.#requestChange(change);
-    for (const read of this.#reads.tick(this.#route.leader)) this.#ask(read);
+    const repeated = this.#reads.tick(this.#route.leader);
+    if (repeated !== undefined) this.#route.read(repeated.read, repeated.isOverdue);
     this.#work();
   }
 
@@ -246,7 +247,8 @@ export class RaftConsensus implements Consensus {
       // Its first command would pass on the leases of another disk, whose node may still run.
       const isFree = this.#applied >= joinedEntry && !this.#state.hasClaims(id, earlierBoots);
       if (leader !== undefined && isFree) this.#pass(leader, this.#submissions.due(leader));
-      this.#ask(this.#reads.take());
+      const read = this.#reads.take();
+      if (read !== undefined) this.#route.read(read, false);
       if (this.#route.isUnfed) this.#route.fetch(this.members(), this.#isWaiting);
       this.#driver.work();
     });
@@ -261,10 +263,6 @@ export class RaftConsensus implements Consensus {
     const { id, transport } = this.#options;
     if (leader === id) for (const command of commands) attempt(() => this.#node.propose(command));
     else for (const each of submitsOf(leader, commands, transport)) this.#route.call(each);
-  }
-
-  #ask(read: number | undefined): void {
-    if (read !== undefined) this.#route.read(read, this.#reads.isOverdue(read));
   }
 
   /** One from before the last change may be done and undone: who still waits asks again. */

@@ -287,6 +287,19 @@ describe('RAFT-4: an observer', () => {
     expect(wire.commands('d')).toEqual(['y']);
   });
 
+  it('ROUTE-7: that waits is answered, although an earlier question comes again', () => {
+    const wire = observed();
+    wire.node('d').fetch('b', false);
+    wire.settle();
+    const { committed: index, term } = wire.node('d').status;
+    for (const each of [index, index - 1])
+      wire.node('b').step({ kind: 'fetch', from: 'd', to: 'b', term, index: each, waits: true });
+    wire.settle();
+    wire.propose('a', 'y');
+    wire.settle();
+    expect(wire.commands('d')).toEqual(['x', 'y']);
+  });
+
   it('that waits is answered when there is something, or half an election later', () => {
     const wire = observed();
     const answers: number[] = [];

@@ -5,7 +5,7 @@ import { Reads } from './reads.js';
 it('a read is repeated ever more seldom, at once for another leader, until it is confirmed', () => {
   const reads = new Reads(0, 1);
   const repeats = (leader: string, length: number): readonly number[] =>
-    Array.from({ length }, (_, at) => at + 1).filter(() => reads.tick(leader).length > 0);
+    Array.from({ length }, (_, at) => at + 1).filter(() => reads.tick(leader) !== undefined);
   reads.tick('a');
   reads.add({ resolve: () => undefined, reject: () => undefined });
   const read = reads.take() ?? 0;
@@ -20,7 +20,7 @@ it('an old read is overdue at every other repetition, so that it tries both ways
   reads.add({ resolve: () => undefined, reject: () => undefined });
   const overdue = Array.from({ length: 50 }, (_, ticks) => ticks).filter((ticks) => {
     if (ticks === 0) reads.take();
-    return reads.tick('a').some((read) => reads.isOverdue(read));
+    return reads.tick('a')?.isOverdue;
   });
   expect(overdue).toEqual([16, 32, 48]);
 });
@@ -52,4 +52,21 @@ it('READS-1: calls share a read until it is passed on, and each counts for the l
   expect([ends, reads.size]).toEqual([['a', 'b'], 1]);
   reads.end(new DistributionError('DISTRIBUTION_STOPPED', 'stopped'));
   expect(ends).toEqual(['a', 'b', 'no late']);
+});
+
+it('READS-2: the latest read is repeated when the oldest is due, and confirms those before', () => {
+  const reads = new Reads(10, 100);
+  const resolved: number[] = [];
+  reads.tick('a');
+  const repeated = Array.from({ length: 16 }, (_, n) => {
+    reads.add({ resolve: () => void resolved.push(n), reject: () => undefined });
+    reads.take();
+    return reads.tick('a') ?? [];
+  }).flat();
+  expect(repeated.map(({ read }) => read)).toEqual([11, 12, 14, 18, 26]);
+  expect(repeated.at(-1)?.isOverdue).toBe(true);
+  for (const unknown of [10, 27]) reads.confirm(unknown, 0, 0);
+  expect(resolved).toEqual([]);
+  for (const read of [13, 12]) reads.confirm(read, 0, 0);
+  expect([resolved, reads.size]).toEqual([[0, 1, 2], 13]);
 });

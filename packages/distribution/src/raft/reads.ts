@@ -4,9 +4,15 @@ import { DistributionError } from '../errors.js';
 interface Read {
   /** What must be applied, once the leader has said it. */
   index: number | undefined;
-  /** Since it was first passed to the present leader. */
-  ticks: number;
+  /** At which it was first passed on. */
+  readonly tick: number;
   readonly callers: Waiter<void>[];
+}
+
+export interface Repetition {
+  readonly read: number;
+  /** It has been repeated in vain. That is said at every other repetition from then on. */
+  readonly isOverdue: boolean;
 }
 
 /** From one repetition of a read to the next, at most. */
@@ -17,20 +23,28 @@ const PAUSE_TICKS_MAX = 8;
  *
  * READS-1: calls share a read until it is first passed on, and no longer: the leader's answer
  *   covers what was committed before each of them.
+ * READS-2: so it also confirms all earlier reads, and only the latest is repeated. Were each one,
+ *   a delay would bring so many that they keep it up.
  */
 export class Reads {
   readonly #reads = new Map<number, Read>();
   readonly #max: number;
   #last: number;
+  /** All reads up to this one have their index. */
+  #confirmed: number;
   /** Of the read that `take` will give. */
   #fresh: Waiter<void>[] = [];
   #calls = 0;
   #leader: string | undefined;
+  #ticks = 0;
+  /** At which that leader became known. */
+  #leaderTick = 0;
 
   /** @param last number that may have been used in an earlier start */
   constructor(last: number, max: number) {
     this.#max = max;
     this.#last = last;
+    this.#confirmed = last;
   }
 
   /** Calls that wait. */
@@ -39,25 +53,18 @@ export class Reads {
   }
 
   /**
-   * The unconfirmed reads to repeat now: all for another leader, otherwise after pauses that
-   * double, since each costs a leader that may only be slow a round of heartbeats.
+   * The read to repeat now: for another leader, otherwise after pauses that double, since each
+   * costs a leader that may only be slow a round of heartbeats. The oldest sets the time (READS-2).
    */
-  tick(leader: string | undefined): readonly number[] {
-    const isOther = leader !== this.#leader;
+  tick(leader: string | undefined): Repetition | undefined {
+    this.#ticks += 1;
+    if (leader !== this.#leader) this.#leaderTick = this.#ticks;
     this.#leader = leader;
-    const due: number[] = [];
-    for (const [number, read] of this.#reads) {
-      read.ticks = isOther ? 0 : read.ticks + 1;
-      const isDue = read.ticks % PAUSE_TICKS_MAX === 0 || PAUSE_TICKS_MAX % read.ticks === 0;
-      if (isDue && read.index === undefined) due.push(number);
-    }
-    return due;
-  }
-
-  /** Whether a read has been repeated in vain. It is so at every other repetition from then on. */
-  isOverdue(read: number): boolean {
-    const ticks = this.#reads.get(read)?.ticks ?? 0;
-    return ticks > 0 && ticks % (2 * PAUSE_TICKS_MAX) === 0;
+    const oldest = this.#reads.get(this.#confirmed + 1);
+    if (oldest === undefined) return undefined;
+    const ticks = this.#ticks - Math.max(oldest.tick, this.#leaderTick);
+    if (ticks % PAUSE_TICKS_MAX !== 0 && PAUSE_TICKS_MAX % ticks !== 0) return undefined;
+    return { read: this.#last, isOverdue: ticks > 0 && ticks % (2 * PAUSE_TICKS_MAX) === 0 };
   }
 
   /** @throws DistributionError DISTRIBUTION_READS_FULL */
@@ -74,17 +81,19 @@ export class Reads {
   take(): number | undefined {
     if (this.#fresh.length === 0) return undefined;
     this.#last += 1;
-    this.#reads.set(this.#last, { index: undefined, ticks: 0, callers: this.#fresh });
+    this.#reads.set(this.#last, { index: undefined, tick: this.#ticks, callers: this.#fresh });
     this.#fresh = [];
     return this.#last;
   }
 
   /** The leader has said what a read needs; it is resolved if that is applied. */
   confirm(read: number, index: number, applied: number): void {
-    const known = this.#reads.get(read);
-    if (known === undefined) return;
-    known.index ??= index;
-    if (known.index <= applied) this.#resolve(read, known);
+    if (!this.#reads.has(read)) return;
+    while (this.#confirmed < read) {
+      const known = this.#reads.get(++this.#confirmed) as Read; // none leaves without its index
+      known.index = index;
+      if (index <= applied) this.#resolve(this.#confirmed, known);
+    }
   }
 
   /** Resolves those for which enough is applied. */

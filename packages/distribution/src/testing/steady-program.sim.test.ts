@@ -86,7 +86,7 @@ const FAULTS: readonly {
   },
 ];
 
-test.for(FAULTS)('$what is found', async ({ changes, sentence }) => {
+test.for(FAULTS)('$what is found', { tags: 'long' }, async ({ changes, sentence }) => {
   const violations: string[] = [];
   for (let seed = 1; seed <= SEEDS && !violations.some((text) => sentence.test(text)); seed += 1) {
     const options = { ...SMALL, seed, faults: [], programs: [brokenBy(changes)] };

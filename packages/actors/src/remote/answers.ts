@@ -1,6 +1,6 @@
 /** Asks of other nodes that actors here have got, and the way back of answers (INCOMING-2). */
 import { deadlineAt } from '../asking.js';
-import type { ResultShape } from '../behaviour-shape.js';
+import type { MessageShape, ResultShape } from '../behaviour-shape.js';
 import { textOf } from '../errors.js';
 import { MessageSlot } from '../layouts.js';
 import { failedOutcome, readOutcome } from '../reply.js';
@@ -9,6 +9,7 @@ import type { Attachments } from './attachments.js';
 import { answerOf } from './border.js';
 import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
+import type { Account } from './owed-answers.js';
 import type { Peer } from './peer.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
@@ -20,6 +21,7 @@ interface Question {
   /** Its number there. */
   readonly number: number;
   readonly result: ResultShape;
+  readonly account: Account;
 }
 
 /** See the file's header. */
@@ -50,10 +52,10 @@ export class Answers {
   }
 
   /** The one that was entered last is in its mailbox. */
-  expect(question: Question): void {
-    if (question.peer.state === 'gone') return;
-    this.#questions.set(this.#ticket, question);
-    question.peer.owed.toCome += 1;
+  expect(peer: Peer, number: number, message: MessageShape): void {
+    if (peer.state === 'gone') return;
+    const account = peer.owed.expect(message);
+    this.#questions.set(this.#ticket, { peer, number, result: message.result, account });
   }
 
   /** An actor here has answered the ask of another node. The reply's slot is given back. */
@@ -84,8 +86,7 @@ export class Answers {
       if (question.peer === peer) this.#questions.delete(ticket);
   }
 
-  #reply({ peer, number, result }: Question, slot: number): void {
-    peer.owed.toCome -= 1;
+  #reply({ peer, number, result, account }: Question, slot: number): void {
     const [detail, given] = readOutcome(this.#thread, slot);
     try {
       const { payload, rest } = this.#border.leave(peer, answerOf(result, detail), given);
@@ -97,5 +98,6 @@ export class Answers {
       const [failure, reason] = failedOutcome('ACTORS_VALUE_INVALID', text);
       peer.send(FrameKind.reply, { number, detail: failure, payload: reason });
     }
+    peer.owed.add(account, peer.mark, given.length);
   }
 }

@@ -113,6 +113,17 @@ test('BACKLOG-1: it is filled up as it is handled, and grows with what comes fre
   expect(node.queued(own)).toBe(6);
 });
 
+test('BACKLOG-2: one goes that has itself taken the last segment', async () => {
+  const node = scene();
+  const own = await node.spawn(0);
+  const payload = msgpackCodec().encode('x'.repeat(900_000));
+  const berth = node.link.handler?.attachments.allocate(payload.length);
+  berth?.set(payload);
+  occupy(node, 0);
+  node.link.receive(FrameKind.ask, { ...own, detail: LENGTH, fromLow: 5_000 }, berth);
+  expect(node.queued(own)).toBe(1);
+});
+
 test('BACKLOG-2: the next does not wait until the mail of others has ended', async () => {
   const node = scene();
   const own = await node.spawn(0);

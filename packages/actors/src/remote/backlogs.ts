@@ -47,12 +47,10 @@ export class Backlogs {
     if (payloadBytes < LARGE_BYTES_MIN) return true;
     const bytes = this.#bytesOf(low);
     if (bytes === 0) return true;
-    const { heap, memory: { blocks } } = this.#thread;
     const segments = Math.floor((bytes + blockBytes(payloadBytes)) / BLOCK_BYTES_MAX);
-    if (blocks.hasFreeSegments(segments)) return true;
+    if (this.#thread.memory.blocks.hasFreeSegments(segments)) return true;
     this.#wasShort = true;
-    heap.trim();
-    return blocks.hasFreeSegments(segments);
+    return false;
   }
 
   /** A message was sent whose payload is in a block. */

@@ -232,7 +232,8 @@ export class IncomingMail {
     }
     if (this.#thread.mail.roomOf(own.low, own.high) === 0) return false;
     if (!this.#backlogs.admits(own.low, frame.payloadBytes)) return false;
-    if (frame.kind === FrameKind.ask && peer.state !== 'gone' && peer.owed.isFull) return false;
+    if (frame.kind === FrameKind.ask && peer.state !== 'gone' && !peer.owed.admits(message))
+      return false;
     try {
       const isUnnamedTell = frame.kind === FrameKind.tell && frame.number === 0;
       if (isUnnamedTell && isPlain(message) && frame.attachment === undefined)
@@ -303,7 +304,7 @@ export class IncomingMail {
     if (block !== 0) this.#attachments.settle(large, block, isSent);
     if (!isSent) throw new ActorsError('ACTORS_EXITED', 'the actor has ended');
     this.#backlogs.add(own.low, large.length, slot, block);
-    if (isAsk) this.answers.expect({ peer, number: frame.number, result: message.result });
+    if (isAsk) this.answers.expect(peer, frame.number, message);
   }
 
   /** The stand-in of a sender that takes letters back, or nobody (LETTER-1). */

@@ -1,15 +1,16 @@
 /** Answers for a node that is the test's, and to which little arrives. */
 import { expect, test } from 'vitest';
+import type { MessageShape } from '../behaviour-shape.js';
 import type { ActorRef } from '../contract/ref.js';
 import { FAR, near, settled, standIn, Total } from '../fixtures/near-node.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { FrameKind } from './frame.js';
 import { BYTES_MAX, OwedAnswers } from './owed-answers.js';
 
-/** The number of `line` among the messages of Total. */
-const LINE = 6;
+/** Their numbers among the messages of Total. */
+const [GET, LINE] = [1, 6];
 const LENGTH = 500_000;
-const FITTING = Math.ceil(BYTES_MAX / LENGTH);
+const FITTING = Math.ceil(BYTES_MAX / 2 / LENGTH);
 
 async function scene() {
   const node = near({ heapMiB: 64 });
@@ -62,14 +63,52 @@ test('OWED-1, INCOMING-4: those of a node that is gone hold up no mail behind th
   expect(await settled(system, here.ask.get())).toBe(1);
 });
 
-test('OWED-1: with no answer on its way none waits, however many are to come', () => {
-  let arrived = 0;
-  const owed = new OwedAnswers(() => arrived);
-  owed.toCome = 1_000;
-  owed.add(LENGTH, LENGTH);
-  expect(owed.isFull).toBe(true);
-  arrived = LENGTH;
-  expect(owed.isFull).toBe(false);
+test('OWED-1: the asks of another message go on meanwhile', async () => {
+  const { link, system, pass, count, ask } = await scene();
+  await ask(1);
+  await ask(60);
+  const { low } = system.spawn(0, Total) as ActorRef as ActorRefObject;
+  for (let number = 100; number < 200; number++)
+    link.receive(FrameKind.ask, { low, high: 1 << 16, number, detail: GET, fromLow: 5_000 });
+  await pass();
+  expect(count(FrameKind.reply)).toBe(FITTING + 100);
+});
+
+/** Two messages, and a node to which nothing arrives until it is said. */
+function accounts() {
+  const link = { arrived: 0, given: 0 };
+  const owed = new OwedAnswers(() => link.arrived);
+  const [one, other] = [{}, {}] as [MessageShape, MessageShape]; // only told apart
+  /** @returns how many asks were admitted, each answered at once */
+  const answer = (message: MessageShape, bytes: number, timesMax = Infinity): number => {
+    let times = 0;
+    for (; times < timesMax && owed.admits(message); times++)
+      owed.add(owed.expect(message), link.given += bytes, bytes);
+    return times;
+  };
+  return { link, owed, one, other, answer };
+}
+
+test('OWED-1: a second message with large answers gets half of what is left', () => {
+  const { one, other, answer } = accounts();
+  expect([answer(one, BYTES_MAX / 16), answer(other, BYTES_MAX / 16)]).toEqual([8, 4]);
+});
+
+test('OWED-1: answers to come hold up their own message, while one of it is on its way', () => {
+  const { link, owed, one, other, answer } = accounts();
+  for (let n = 0; n < 1_000; n++) owed.expect(one);
+  expect([answer(one, LENGTH), answer(other, LENGTH, 5)]).toEqual([1, 5]);
+  link.arrived = LENGTH;
+  expect(owed.admits(one)).toBe(true);
+});
+
+test('OWED-1: small answers lower what is expected, and alone are not counted', () => {
+  const { owed, one, other, answer } = accounts();
+  answer(one, LENGTH, 1);
+  answer(one, 10, 99);
+  answer(other, 10, 99);
+  for (let n = 0; n < 1_000; n++) owed.expect(one);
+  expect([owed.admits(one), owed.bytes]).toEqual([true, LENGTH + 990]);
 });
 
 test('OWED-2: mail leaves although answers alone would fill the link', async () => {

@@ -131,16 +131,16 @@ export class Peer implements PackTarget {
   send(kind: number, fields: Partial<Frame>, attachment?: Uint8Array): void {
     if (this.state === 'gone') return; // LOSS-1; no mail comes this far, and so no attachment
     this.#pack.add(this, kind, fields, attachment);
-    if (kind === FrameKind.reply)
-      this.owed.add(this.#mark(), (attachment ?? fields.payload)?.length ?? 0);
-    else if (kind === FrameKind.letter || kind === FrameKind.bounce)
-      this.#returnedBytes = this.#mark();
+    if (kind === FrameKind.letter || kind === FrameKind.bounce) this.#returnedBytes = this.mark;
     else if (kind === FrameKind.pause && this.arrivedBytes >= this.#pause.givenBytes)
-      this.#pause = { givenBytes: this.#mark(), queuedBytes: this.queuedBytes };
+      this.#pause = { givenBytes: this.mark, queuedBytes: this.queuedBytes };
   }
 
-  /** A pack that is open has the last frame, and arrives whole or not at all. */
-  #mark(): number {
+  /**
+   * The last frame has arrived when `arrivedBytes` is as much. A pack that is open has that frame,
+   * and arrives whole or not at all.
+   */
+  get mark(): number {
     return this.givenBytes + Number(this.#pack.isOpen);
   }
 

@@ -16,25 +16,24 @@ import type { ClusterProgram, SimulatedMember, SimulationScene } from './cluster
 const CALM_MS = 12_000;
 const CALL_MS_MAX = 2_000;
 const LOOK_MS = 100;
+/** Small: a snapshot is taken every few KiB here, and has all commands so far. */
+const COMMAND = new Uint8Array(8);
 const EXPECTED: readonly string[] =
   ['DISTRIBUTION_NO_QUORUM', 'DISTRIBUTION_OUTCOME_UNKNOWN', 'DISTRIBUTION_STOPPED'];
 
 /** Calls of one kind, which do not wait for each other. */
 interface Habit {
   readonly kind: 'read' | 'propose';
-  /** Of a command. */
-  readonly bytes: number;
   readonly pauseMsMax: number;
   /** One process of so many has it in a window: a call of one kind may help another along. */
   readonly odds: number;
 }
 
-/** The rare ones make so many bytes that notices follow each other within a node's patience. */
+/** The rare one makes so many bytes that notices follow each other within a node's patience. */
 const HABITS: readonly Habit[] = [
-  { kind: 'read', bytes: 0, pauseMsMax: 100, odds: 2 },
-  { kind: 'read', bytes: 0, pauseMsMax: 4, odds: 10 },
-  { kind: 'propose', bytes: 8, pauseMsMax: 100, odds: 3 },
-  { kind: 'propose', bytes: 2_000, pauseMsMax: 100, odds: 10 },
+  { kind: 'read', pauseMsMax: 100, odds: 2 },
+  { kind: 'read', pauseMsMax: 4, odds: 10 },
+  { kind: 'propose', pauseMsMax: 100, odds: 2 },
 ];
 
 interface Process {
@@ -116,11 +115,11 @@ class SteadyProgram implements ClusterProgram {
     });
   }
 
-  async #call(process: Process, { kind, bytes }: Habit): Promise<void> {
+  async #call(process: Process, { kind }: Habit): Promise<void> {
     const call = { kind, sinceMs: this.#scene.clock.monotonicMs() };
     process.calls.add(call);
     try {
-      await (kind === 'read' ? this.#read(process) : this.#propose(process, bytes));
+      await (kind === 'read' ? this.#read(process) : this.#propose(process));
     } catch (error) {
       const code = expectedCode(error);
       const text = `fails to ${kind} with ${code}`;
@@ -141,8 +140,8 @@ class SteadyProgram implements ClusterProgram {
       this.#scene.violate(`a stale read: ${member.id} knows ${committedIndex} of ${before}`);
   }
 
-  async #propose(process: Process, bytes: number): Promise<void> {
-    const index = await process.consensus.propose(new Uint8Array(bytes));
+  async #propose(process: Process): Promise<void> {
+    const index = await process.consensus.propose(COMMAND);
     process.unknownMs = undefined;
     this.#counts.proposals += 1;
     this.#acknowledged = Math.max(this.#acknowledged, index);

@@ -86,7 +86,17 @@ function accounts() {
       owed.add(owed.expect(message), link.given += bytes, bytes);
     return times;
   };
-  return { link, owed, one, other, answer };
+  /** Of asks that were all admitted before the first answer. */
+  const burst = (message: MessageShape, times: number): void => {
+    for (let n = 0; n < times; n++) owed.add(owed.expect(message), link.given += LENGTH, LENGTH);
+  };
+  /** @returns how many of 100 asks were admitted, none answered */
+  const admitted = (message: MessageShape): number => {
+    let times = 0;
+    for (; times < 100 && owed.admits(message); times++) owed.expect(message);
+    return times;
+  };
+  return { link, owed, one, other, answer, burst, admitted };
 }
 
 test('OWED-1: a second message with large answers gets half of what is left', () => {
@@ -100,6 +110,49 @@ test('OWED-1: answers to come hold up their own message, while one of it is on i
   expect([answer(one, LENGTH), answer(other, LENGTH, 5)]).toEqual([1, 5]);
   link.arrived = LENGTH;
   expect(owed.admits(one)).toBe(true);
+});
+
+test('OWED-3: asks that waited behind the answers to another message do not all go at once', () => {
+  const { link, one, other, answer, burst } = accounts();
+  answer(one, LENGTH);
+  const own = link.given;
+  burst(other, 100);
+  link.arrived = own;
+  expect(answer(one, 10, 1)).toBe(1);
+  expect(answer(one, LENGTH, 100)).toBe(0);
+  link.arrived += LENGTH;
+  expect(answer(one, LENGTH, 100)).toBe(1);
+});
+
+test('OWED-3: with none of its own on the way, each arrival lets one more ask in', () => {
+  const { link, owed, one, other, answer, burst, admitted } = accounts();
+  answer(one, LENGTH, 1);
+  burst(other, 100);
+  for (let n = 0; n < 1_000; n++) owed.expect(one);
+  const counts = [1, 0, 5].map((answers) => {
+    link.arrived += answers * LENGTH;
+    return admitted(one);
+  });
+  expect(counts).toEqual([1, 0, 1]);
+  link.arrived = link.given - LENGTH;
+  expect(admitted(one)).toBe(100);
+});
+
+test('OWED-3: a message whose answers have become small waits no more', () => {
+  const { link, one, other, answer, burst, admitted } = accounts();
+  answer(one, LENGTH, 1);
+  link.arrived = link.given;
+  answer(one, 10, 100);
+  burst(other, 100);
+  expect(admitted(one)).toBe(100);
+});
+
+test('OWED-1: large answers are counted behind any number of small ones', () => {
+  const { link, one, answer } = accounts();
+  answer(one, 2 * LENGTH, 1);
+  answer(one, 10, 3_000);
+  link.arrived = 2 * LENGTH;
+  expect(answer(one, LENGTH, 100)).toBe(FITTING);
 });
 
 test('OWED-1: small answers lower what is expected, and alone are not counted', () => {

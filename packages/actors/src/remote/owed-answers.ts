@@ -4,20 +4,30 @@
  *
  * OWED-1: those of one message wait while its answers have as many bytes as are left of BYTES_MAX,
  *   as in BACKLOG-1: so those of another message get through. The answers to come are taken to be
- *   as large as those on their way. With none on its way none waits: one to come may depend on a
- *   later ask.
+ *   as large as those on their way, or those that last were.
  * OWED-2: these bytes take nothing of the room for mail, which else would never get any.
+ * OWED-3: an answer to come may depend on a later ask. So with none on its way no ask waits while
+ *   the line is not busy, and else one goes at each arrival. Were it all, two messages would take
+ *   turns: the answers to one outlast those to the other, whose whole queue then goes at once.
  */
 import type { MessageShape } from '../behaviour-shape.js';
 
-/** With the mail for a node, no more than FLOOD_BYTES (peer.ts). */
+/** As much as the mail for a node has (peer.ts). */
 export const BYTES_MAX: number = 2 ** 24;
+/** From so many on their way on, a line is busy. */
+const BUSY_BYTES = 2 ** 20;
 /** Answers that are smaller on average take hardly more than their asks, and are not counted. */
 const COUNTED_BYTES_MIN = 256;
+/** What is expected falls by no more with one answer, lest a small one among large ones decide. */
+const DECAY = 7 / 8;
 
 /** Of the answers to one message. */
 export interface Account {
   toCome: number;
+  /** Of each of those. */
+  expectedBytes: number;
+  /** How much had arrived at the last ask. */
+  askedAt: number;
   /** On their way. */
   count: number;
   bytes: number;
@@ -37,6 +47,8 @@ export class OwedAnswers {
   /** In order. */
   readonly #sent: Sent[] = [];
   #bytes = 0;
+  /** At the last look. */
+  #arrived = 0;
 
   /** @param arrivedBytes of all that the node was sent */
   constructor(arrivedBytes: () => number) {
@@ -53,31 +65,40 @@ export class OwedAnswers {
   admits(message: MessageShape): boolean {
     const all = this.bytes;
     const account = all === 0 ? undefined : this.#accounts.get(message);
-    if (account === undefined || account.bytes === 0) return true;
-    const toCome = account.toCome * account.bytes / account.count;
+    if (account === undefined) return true;
+    if (account.bytes === 0) {
+      const isSmall = account.expectedBytes < COUNTED_BYTES_MIN;
+      if (isSmall || all < BUSY_BYTES || account.askedAt < this.#arrived) return true;
+    }
+    const toCome = account.toCome * account.expectedBytes;
     return account.bytes + toCome < BYTES_MAX - all - toCome;
   }
 
   /** An ask is in its mailbox. */
   expect(message: MessageShape): Account {
     let account = this.#accounts.get(message);
-    if (account === undefined)
-      this.#accounts.set(message, account = { toCome: 0, count: 0, bytes: 0 });
+    if (account === undefined) {
+      account = { toCome: 0, expectedBytes: 0, askedAt: 0, count: 0, bytes: 0 };
+      this.#accounts.set(message, account);
+    }
     account.toCome += 1;
+    account.askedAt = this.#arrived;
     return account;
   }
 
   /** Its answer was sent. */
   add(account: Account, mark: number, bytes: number): void {
     account.toCome -= 1;
-    if (account.bytes + bytes < COUNTED_BYTES_MIN * (account.count + 1)) return;
+    const average = (account.bytes + bytes) / (account.count + 1);
+    account.expectedBytes = Math.max(average, DECAY * account.expectedBytes);
+    if (Math.max(average, bytes) < COUNTED_BYTES_MIN) return;
     this.#sent.push({ account, mark, bytes });
     this.#count(account, 1, bytes);
   }
 
   #dropArrived(): void {
-    const arrived = this.#arrivedBytes();
-    const first = this.#sent.findIndex(({ mark }) => mark > arrived);
+    this.#arrived = this.#arrivedBytes();
+    const first = this.#sent.findIndex(({ mark }) => mark > this.#arrived);
     for (const { account, bytes } of this.#sent.splice(0, first === -1 ? Infinity : first))
       this.#count(account, -1, -bytes);
   }

@@ -13,8 +13,9 @@
  *   answers go back that way too, until one comes directly while the leader has a connection.
  * ROUTE-6: a connection is no way once its beats are missed. It may be kept through a pause of the
  *   network that is as long as a lease, so a detour does not wait until it is given up.
- * ROUTE-7: an answer to an earlier question brings no new one. Else each that came late or twice
- *   would begin a chain of its own, for as long as the log grows (RFC 1123, section 4.2.3.1).
+ * ROUTE-7: entries that answer an earlier question bring no new one. Else each answer that came
+ *   late or twice would begin a chain of its own, for as long as the log grows (RFC 1123, section
+ *   4.2.3.1). An empty one names no index and may begin one, which the next entries end.
  */
 import type { MessageLinks } from '../message-links.js';
 import { attempt } from './attempt.js';

@@ -105,11 +105,11 @@ test('OWED-1: a second message with large answers gets half of what is left', ()
 });
 
 test('OWED-1: answers to come hold up their own message, while one of it is on its way', () => {
-  const { link, owed, one, other, answer } = accounts();
-  for (let n = 0; n < 1_000; n++) owed.expect(one);
-  expect([answer(one, LENGTH), answer(other, LENGTH, 5)]).toEqual([1, 5]);
-  link.arrived = LENGTH;
-  expect(owed.admits(one)).toBe(true);
+  const { link, owed, one, other, answer, admitted } = accounts();
+  answer(one, LENGTH, 1);
+  expect([admitted(one), answer(other, LENGTH, 5)]).toEqual([FITTING - 1, 5]);
+  link.arrived = link.given - LENGTH;
+  expect([admitted(one), owed.bytes]).toEqual([100, LENGTH]);
 });
 
 test('OWED-3: asks that waited behind the answers to another message do not all go at once', () => {
@@ -118,24 +118,32 @@ test('OWED-3: asks that waited behind the answers to another message do not all 
   const own = link.given;
   burst(other, 100);
   link.arrived = own;
-  expect(answer(one, 10, 1)).toBe(1);
   expect(answer(one, LENGTH, 100)).toBe(0);
-  link.arrived += LENGTH;
-  expect(answer(one, LENGTH, 100)).toBe(1);
+  link.arrived = link.given - BYTES_MAX / 2;
+  expect(answer(one, LENGTH, 100)).toBe(9);
 });
 
-test('OWED-3: with none of its own on the way, each arrival lets one more ask in', () => {
-  const { link, owed, one, other, answer, burst, admitted } = accounts();
+test('OWED-3: a small answer among large ones does not let them all go either', () => {
+  const { link, one, other, answer, burst } = accounts();
   answer(one, LENGTH, 1);
+  link.arrived = link.given;
+  answer(one, 10, 1);
   burst(other, 100);
-  for (let n = 0; n < 1_000; n++) owed.expect(one);
-  const counts = [1, 0, 5].map((answers) => {
-    link.arrived += answers * LENGTH;
+  expect(answer(one, LENGTH, 100)).toBe(0);
+});
+
+test('OWED-3: however many asks are unanswered, more go at the rate of a busy line', () => {
+  const { link, owed, one, other, answer, burst, admitted } = accounts();
+  answer(one, LENGTH / 10, 1);
+  link.arrived = link.given;
+  for (let n = 0; n < 10_000; n++) owed.expect(one);
+  burst(other, 4);
+  const counts = Array.from({ length: 6 }, () => {
+    link.arrived += LENGTH;
+    burst(other, 1);
     return admitted(one);
   });
-  expect(counts).toEqual([1, 0, 1]);
-  link.arrived = link.given - LENGTH;
-  expect(admitted(one)).toBe(100);
+  expect(counts.slice(3)).toEqual([10, 10, 10]);
 });
 
 test('OWED-3: a message whose answers have become small waits no more', () => {

@@ -6,9 +6,10 @@
  *   as in BACKLOG-1: so those of another message get through. The answers to come are taken to be
  *   as large as those on their way, or those that last were.
  * OWED-2: these bytes take nothing of the room for mail, which else would never get any.
- * OWED-3: an answer to come may depend on a later ask. So with none on its way no ask waits while
- *   the line is not busy, and else one goes at each arrival. Were it all, two messages would take
- *   turns: the answers to one outlast those to the other, whose whole queue then goes at once.
+ * OWED-3: an answer to come may depend on a later ask. So those to come count less by each byte
+ *   that arrives, and not at all while the line is idle and none of theirs is on its way. On a
+ *   busy line that would let two messages take turns: the answers to one outlast those to the
+ *   other, whose whole queue then goes at once.
  */
 import type { MessageShape } from '../behaviour-shape.js';
 
@@ -26,8 +27,8 @@ export interface Account {
   toCome: number;
   /** Of each of those. */
   expectedBytes: number;
-  /** How much had arrived at the last ask. */
-  askedAt: number;
+  /** They count no more when `arrivedBytes` reaches this. */
+  dueMark: number;
   /** On their way. */
   count: number;
   bytes: number;
@@ -66,11 +67,9 @@ export class OwedAnswers {
     const all = this.bytes;
     const account = all === 0 ? undefined : this.#accounts.get(message);
     if (account === undefined) return true;
-    if (account.bytes === 0) {
-      const isSmall = account.expectedBytes < COUNTED_BYTES_MIN;
-      if (isSmall || all < BUSY_BYTES || account.askedAt < this.#arrived) return true;
-    }
-    const toCome = account.toCome * account.expectedBytes;
+    const isSmall = account.expectedBytes < COUNTED_BYTES_MIN;
+    if (account.bytes === 0 && (isSmall || all < BUSY_BYTES)) return true;
+    const toCome = this.#bytesToCome(account);
     return account.bytes + toCome < BYTES_MAX - all - toCome;
   }
 
@@ -78,11 +77,12 @@ export class OwedAnswers {
   expect(message: MessageShape): Account {
     let account = this.#accounts.get(message);
     if (account === undefined) {
-      account = { toCome: 0, expectedBytes: 0, askedAt: 0, count: 0, bytes: 0 };
+      account = { toCome: 0, expectedBytes: 0, dueMark: 0, count: 0, bytes: 0 };
       this.#accounts.set(message, account);
     }
+    const toCome = Math.min(this.#bytesToCome(account) + account.expectedBytes, BYTES_MAX / 2);
+    account.dueMark = this.#arrived + toCome;
     account.toCome += 1;
-    account.askedAt = this.#arrived;
     return account;
   }
 
@@ -94,6 +94,10 @@ export class OwedAnswers {
     if (Math.max(average, bytes) < COUNTED_BYTES_MIN) return;
     this.#sent.push({ account, mark, bytes });
     this.#count(account, 1, bytes);
+  }
+
+  #bytesToCome({ toCome, expectedBytes, dueMark }: Account): number {
+    return Math.min(toCome * expectedBytes, Math.max(0, dueMark - this.#arrived));
   }
 
   #dropArrived(): void {

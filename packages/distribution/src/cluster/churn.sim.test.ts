@@ -13,6 +13,7 @@ import { seeds } from './discovery.js';
 const IDS = [...'abcdefgh'];
 const CHANGES = 8;
 const SETTLE_MS = 20_000;
+const READ_ROUNDS = 3;
 /** Far less than `quorumMs`, after which a node goes that nobody has let go. */
 const LEAVE_MS = 6_000;
 
@@ -59,6 +60,12 @@ class Churn {
     else await this.join(id);
   }
 
+  /** The most commands that a member knows to be committed. */
+  get committed(): number {
+    const statuses = [...this.members.values()].map(({ consensus }) => consensus.status());
+    return Math.max(...statuses.map(({ committedIndex }) => committedIndex));
+  }
+
   get isSettled(): boolean {
     const { size } = this.members;
     return [...this.members.values()].every((member) =>
@@ -81,11 +88,15 @@ async function churn(seed: number): Promise<readonly number[]> {
   await machines.pass(Promise.all(changes));
   await machines.until(() => scene.isSettled, SETTLE_MS);
   // Repeated joins may still wait for a leader: reads beside their commits may differ.
-  await machines.pass(Promise.all([...members.values()].map(({ consensus }) => consensus.read())),
-    SETTLE_MS);
-  const reads = [...members.values()].map(({ consensus }) =>
-    consensus.read().then(() => consensus.status().committedIndex));
-  return machines.pass(Promise.all(reads), SETTLE_MS);
+  for (let round = 0; round < READ_ROUNDS; round++) {
+    const before = scene.committed;
+    const reads = [...members.values()].map(({ consensus }) =>
+      consensus.read().then(() => consensus.status().committedIndex));
+    const counts = await machines.pass(Promise.all(reads), SETTLE_MS);
+    assert(Math.min(...counts) >= before, `reads gave ${counts.join(', ')} after ${before}`);
+    if (scene.committed === before) return counts;
+  }
+  assert.fail(`commands were committed during each of ${READ_ROUNDS} rounds of reads`);
 }
 
 const from = (first: number, count: number): number[] =>

@@ -17,6 +17,8 @@
  *   floods this one meanwhile (peer.ts) is not told that its frames have arrived.
  * INCOMING-7: queues take turns at the room that comes free. That of a node which floods an actor
  *   never gets empty, and would else keep the mail of all other nodes out.
+ * INCOMING-8: room for answers goes to the oldest ask, as in a link. In turns, an ask would wait a
+ *   whole round for each one before it in its queue.
  */
 import { idKey } from '../actor-id.js';
 import { ActorsError, textOf } from '../errors.js';
@@ -38,6 +40,7 @@ import type { Cargo } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
 import type { Frame, FrameReader, FrameRun } from './frame.js';
+import type { Account } from './owed-answers.js';
 import type { Peer } from './peer.js';
 import { RunBuffers } from './run-buffers.js';
 import type { Shapes } from './shapes.js';
@@ -60,6 +63,8 @@ interface Queue {
   bytes: number;
   /** Multiples of PAUSE that the node was told of. */
   pauses: number;
+  /** That for which its first frame waits, if not for the mailbox or the heap. */
+  holder: Account | undefined;
 }
 
 /** See the file's header. */
@@ -82,6 +87,8 @@ export class IncomingMail {
   readonly #turnedAway = new Set<string>();
   /** Of the ask in hand. */
   #deadlineMs = 0;
+  /** Of the same, if it has to wait by OWED-1. */
+  #holder: Account | undefined;
 
   /** @param onPut hears of mail for an actor: that of this thread announces itself to nobody */
   constructor(
@@ -136,8 +143,9 @@ export class IncomingMail {
     let queue = this.#queues.size === 0 ? undefined : this.#queues.get(queueKey(peer, own));
     if (queue === undefined) {
       if (this.#put(peer, own, frame, undefined)) return this.#onPut(own);
-      queue = { peer, own, runs: [], frames: 0, bytes: 0, pauses: 0 };
+      queue = { peer, own, runs: [], frames: 0, bytes: 0, pauses: 0, holder: undefined };
       this.#queues.set(queueKey(peer, own), queue);
+      this.#noteHolder(queue);
     }
     const { reader, bytes, frames } = frame.takeRun(
       (attachment) => this.#attachments.hold(attachment), (length) => this.#buffers.take(length));
@@ -156,9 +164,10 @@ export class IncomingMail {
   retry(): boolean {
     const served: Queue[] = [];
     this.#thread.mail.notices.wakeOnce(() => {
-      for (const [key, queue] of this.#queues) {
+      for (const queue of [...this.#queues.values()].sort(heldFirst)) {
         const { peer, own, frames } = queue;
         this.#advance(queue);
+        this.#noteHolder(queue);
         if (queue.frames < frames) {
           served.push(queue);
           this.#count(own, queue.frames - frames);
@@ -168,11 +177,18 @@ export class IncomingMail {
           queue.pauses = 0;
           peer.send(FrameKind.resume, this.#border.idHere(own));
         }
-        if (queue.frames === 0) this.#queues.delete(key);
+        if (queue.frames === 0) this.#queues.delete(queueKey(peer, own));
       }
     });
     if (this.#queues.size > 1) for (const queue of served) this.#moveToBack(queue);
     return served.length > 0;
+  }
+
+  #noteHolder(queue: Queue): void {
+    if (queue.holder !== undefined) queue.holder.holds -= 1;
+    queue.holder = this.#holder;
+    if (queue.holder !== undefined) queue.holder.holds += 1;
+    this.#holder = undefined;
   }
 
   /** INCOMING-7, unless it has ended. */
@@ -232,8 +248,9 @@ export class IncomingMail {
     }
     if (this.#thread.mail.roomOf(own.low, own.high) === 0) return false;
     if (!this.#backlogs.admits(own.low, frame.payloadBytes)) return false;
-    if (frame.kind === FrameKind.ask && peer.state !== 'gone' && !peer.owed.admits(message))
-      return false;
+    if (frame.kind === FrameKind.ask && peer.state !== 'gone')
+      this.#holder = peer.owed.holderOf(message, arrivedMs !== undefined);
+    if (this.#holder !== undefined) return false;
     try {
       const isUnnamedTell = frame.kind === FrameKind.tell && frame.number === 0;
       if (isUnnamedTell && isPlain(message) && frame.attachment === undefined)
@@ -334,6 +351,15 @@ export class IncomingMail {
 
 function isWhole({ isValue, hasBuffer, bytes }: MessageShape, frame: FrameReader): boolean {
   return hasBuffer ? frame.payloadBytes > 0 : isValue || frame.payloadBytes === bytes;
+}
+
+/** INCOMING-8; the others keep their order. */
+function heldFirst(one: Queue, other: Queue): number {
+  return heldSinceMs(one) - heldSinceMs(other);
+}
+
+function heldSinceMs({ holder, runs }: Queue): number {
+  return (holder === undefined ? undefined : runs[0]?.arrivedMs) ?? Number.MAX_VALUE;
 }
 
 function queueKey({ number }: Peer, { low, high }: IdWords): string {

@@ -26,17 +26,25 @@ async function scene() {
   };
   link.bufferedBytes = () => onTheWay.reduce((sum, bytes) => sum + bytes, 0);
   const payload = new Uint8Array(Uint32Array.of(LENGTH).buffer);
+  let asked = 0;
+  /** The asks are numbered from 0 on. */
+  const receive = (times: number, low = own.low): void => {
+    const ask = { ...own, low, detail: LINE, fromLow: 5_000, payload };
+    for (let n = 0; n < times; n++) link.receive(FrameKind.ask, { ...ask, number: asked++ });
+  };
   const pass = async (): Promise<void> => {
     await system.time.run(100);
     await system.settle();
   };
   return {
-    link, system, here, own, there, onTheWay, pass,
+    link, system, here, own, there, onTheWay, receive, pass,
     count: (kind: number) => link.sent.filter((frame) => frame.kind === kind).length,
-    ask: (times: number) => {
-      const ask = { ...own, detail: LINE, fromLow: 5_000, payload };
-      for (let number = 0; number < times; number++)
-        link.receive(FrameKind.ask, { ...ask, number });
+    answered: () => link.sent
+      .filter(({ kind }) => kind === FrameKind.reply)
+      .map(({ number }) => number),
+    another: () => (system.spawn(0, Total) as ActorRef as ActorRefObject).low,
+    ask: (times: number, low?: number) => {
+      receive(times, low);
       return pass();
     },
   };
@@ -44,7 +52,7 @@ async function scene() {
 
 test('OWED-1: asks wait for room for their answers, and go as those arrive', async () => {
   const { onTheWay, pass, count, ask } = await scene();
-  await ask(1);
+  await ask(FITTING);
   await ask(60);
   expect(count(FrameKind.reply)).toBe(FITTING);
   onTheWay.splice(0, 5);
@@ -52,9 +60,43 @@ test('OWED-1: asks wait for room for their answers, and go as those arrive', asy
   expect(count(FrameKind.reply)).toBe(FITTING + 5);
 });
 
+test('OWED-1: so it is when the room comes right behind them', async () => {
+  const { onTheWay, receive, pass, count, ask } = await scene();
+  await ask(FITTING);
+  receive(60);
+  onTheWay.splice(0, 5);
+  await pass();
+  expect(count(FrameKind.reply)).toBe(FITTING + 5);
+});
+
+test('OWED-1: once none waits, the answers to come count no more', async () => {
+  const { onTheWay, pass, count, ask } = await scene();
+  await ask(FITTING);
+  await ask(2);
+  onTheWay.splice(0, 5);
+  await pass();
+  await ask(20);
+  expect(count(FrameKind.reply)).toBe(FITTING + 22);
+});
+
+test('INCOMING-8: the oldest ask goes first, however many wait for its actor', async () => {
+  const { onTheWay, receive, pass, answered, another, ask } = await scene();
+  await ask(FITTING);
+  await ask(3);
+  await ask(1, another());
+  await ask(1, another());
+  await ask(1);
+  for (let n = 0; n < 7; n++) {
+    onTheWay.shift();
+    if (n === 0) receive(1, another());
+    await pass();
+  }
+  expect(answered().slice(FITTING)).toEqual([0, 1, 2, 3, 4, 5, 6].map((n) => FITTING + n));
+});
+
 test('OWED-1, INCOMING-4: those of a node that is gone hold up no mail behind them', async () => {
   const { link, system, here, own, pass, ask } = await scene();
-  await ask(1);
+  await ask(FITTING);
   await ask(60);
   link.receive(FrameKind.tell, { ...own, payload: new Uint8Array([1, 0, 0, 0]) });
   expect(await settled(system, here.ask.get())).toBe(0);
@@ -64,10 +106,10 @@ test('OWED-1, INCOMING-4: those of a node that is gone hold up no mail behind th
 });
 
 test('OWED-1: the asks of another message go on meanwhile', async () => {
-  const { link, system, pass, count, ask } = await scene();
-  await ask(1);
+  const { link, pass, count, another, ask } = await scene();
+  await ask(FITTING);
   await ask(60);
-  const { low } = system.spawn(0, Total) as ActorRef as ActorRefObject;
+  const low = another();
   for (let number = 100; number < 200; number++)
     link.receive(FrameKind.ask, { low, high: 1 << 16, number, detail: GET, fromLow: 5_000 });
   await pass();
@@ -79,10 +121,16 @@ function accounts() {
   const link = { arrived: 0, given: 0 };
   const owed = new OwedAnswers(() => link.arrived);
   const [one, other] = [{}, {}] as [MessageShape, MessageShape]; // only told apart
+  /** As of an ask in a queue, which from its first refusal on never gets empty. */
+  const admits = (message: MessageShape): boolean => {
+    const holder = owed.holderOf(message, true);
+    if (holder !== undefined) holder.holds = 1;
+    return holder === undefined;
+  };
   /** @returns how many asks were admitted, each answered at once */
   const answer = (message: MessageShape, bytes: number, timesMax = Infinity): number => {
     let times = 0;
-    for (; times < timesMax && owed.admits(message); times++)
+    for (; times < timesMax && admits(message); times++)
       owed.add(owed.expect(message), link.given += bytes, bytes);
     return times;
   };
@@ -93,7 +141,7 @@ function accounts() {
   /** @returns how many of 100 asks were admitted, none answered */
   const admitted = (message: MessageShape): number => {
     let times = 0;
-    for (; times < 100 && owed.admits(message); times++) owed.expect(message);
+    for (; times < 100 && admits(message); times++) owed.expect(message);
     return times;
   };
   return { link, owed, one, other, answer, burst, admitted };
@@ -104,12 +152,25 @@ test('OWED-1: a second message with large answers gets half of what is left', ()
   expect([answer(one, BYTES_MAX / 16), answer(other, BYTES_MAX / 16)]).toEqual([8, 4]);
 });
 
-test('OWED-1: answers to come hold up their own message, while one of it is on its way', () => {
-  const { link, owed, one, other, answer, admitted } = accounts();
+test('OWED-1: answers to come hold up no message whose answers never filled their part', () => {
+  const { one, other, answer, admitted } = accounts();
   answer(one, LENGTH, 1);
-  expect([admitted(one), answer(other, LENGTH, 5)]).toEqual([FITTING - 1, 5]);
-  link.arrived = link.given - LENGTH;
-  expect([admitted(one), owed.bytes]).toEqual([100, LENGTH]);
+  answer(other, LENGTH, 5);
+  expect(admitted(one)).toBe(100);
+});
+
+test('OWED-1: they hold up their own message while some of it wait', () => {
+  const { link, one, other, answer, admitted } = accounts();
+  answer(one, LENGTH);
+  link.arrived = link.given - 4 * LENGTH;
+  expect([admitted(one), answer(other, LENGTH, 5)]).toEqual([FITTING - 4, 5]);
+});
+
+test('OWED-3: none waits on an idle line, although a few of its answers are on their way', () => {
+  const { link, owed, one, answer, admitted } = accounts();
+  answer(one, LENGTH);
+  link.arrived = link.given - 2 * LENGTH;
+  expect([admitted(one), owed.bytes]).toEqual([100, 2 * LENGTH]);
 });
 
 test('OWED-3: asks that waited behind the answers to another message do not all go at once', () => {
@@ -134,7 +195,7 @@ test('OWED-3: a small answer among large ones does not let them all go either', 
 
 test('OWED-3: however many asks are unanswered, more go at the rate of a busy line', () => {
   const { link, owed, one, other, answer, burst, admitted } = accounts();
-  answer(one, LENGTH / 10, 1);
+  answer(one, LENGTH / 10);
   link.arrived = link.given;
   for (let n = 0; n < 10_000; n++) owed.expect(one);
   burst(other, 4);
@@ -164,12 +225,12 @@ test('OWED-1: large answers are counted behind any number of small ones', () => 
 });
 
 test('OWED-1: small answers lower what is expected, and alone are not counted', () => {
-  const { owed, one, other, answer } = accounts();
-  answer(one, LENGTH, 1);
-  answer(one, 10, 99);
+  const { link, owed, one, other, answer, admitted } = accounts();
+  answer(one, LENGTH);
+  link.arrived = link.given - 3 * LENGTH;
+  answer(one, 10, 297);
   answer(other, 10, 99);
-  for (let n = 0; n < 1_000; n++) owed.expect(one);
-  expect([owed.admits(one), owed.bytes]).toEqual([true, LENGTH + 990]);
+  expect([admitted(one), owed.bytes]).toEqual([100, 3 * LENGTH + 2_970]);
 });
 
 test('OWED-2: mail leaves although answers alone would fill the link', async () => {

@@ -2,14 +2,14 @@
  * The answers that a node is owed. An answer cannot wait in a mailbox, as other mail does while a
  * link is full. So it is the asks that wait.
  *
- * OWED-1: those of one message wait while its answers have as many bytes as are left of BYTES_MAX,
- *   as in BACKLOG-1: so those of another message get through. The answers to come are taken to be
- *   as large as those on their way, or those that last were.
+ * OWED-1: those of one message begin to wait when its answers on their way have as many bytes as
+ *   are left of BYTES_MAX, as in BACKLOG-1: so those of another message get through. Until none
+ *   waits any more, the answers to come count too, as large as those that last were: else all
+ *   would go at the first room.
  * OWED-2: these bytes take nothing of the room for mail, which else would never get any.
  * OWED-3: an answer to come may depend on a later ask. So those to come count less by each byte
- *   that arrives, and not at all while the line is idle and none of theirs is on its way. On a
- *   busy line that would let two messages take turns: the answers to one outlast those to the
- *   other, whose whole queue then goes at once.
+ *   that arrives, and no ask waits while the line is idle. That none of its message's answers is
+ *   on its way is not enough: two messages would take turns, each with its whole queue at once.
  */
 import type { MessageShape } from '../behaviour-shape.js';
 
@@ -32,6 +32,8 @@ export interface Account {
   /** On their way. */
   count: number;
   bytes: number;
+  /** Queues whose first ask waits for it; their owner counts them. */
+  holds: number;
 }
 
 interface Sent {
@@ -62,22 +64,22 @@ export class OwedAnswers {
     return this.#bytes;
   }
 
-  /** False while an ask has to wait. */
-  admits(message: MessageShape): boolean {
+  /** The account for which an ask has to wait, if any. A new one does not pass those that do. */
+  holderOf(message: MessageShape, hasWaited: boolean): Account | undefined {
     const all = this.bytes;
-    const account = all === 0 ? undefined : this.#accounts.get(message);
-    if (account === undefined) return true;
-    const isSmall = account.expectedBytes < COUNTED_BYTES_MIN;
-    if (account.bytes === 0 && (isSmall || all < BUSY_BYTES)) return true;
-    const toCome = this.#bytesToCome(account);
-    return account.bytes + toCome < BYTES_MAX - all - toCome;
+    const account = all < BUSY_BYTES ? undefined : this.#accounts.get(message);
+    if (account === undefined) return undefined;
+    if (account.bytes === 0 && account.expectedBytes < COUNTED_BYTES_MIN) return undefined;
+    if (account.holds > 0 && !hasWaited) return account;
+    const toCome = account.holds > 0 ? this.#bytesToCome(account) : 0;
+    return account.bytes + toCome < BYTES_MAX - all - toCome ? undefined : account;
   }
 
   /** An ask is in its mailbox. */
   expect(message: MessageShape): Account {
     let account = this.#accounts.get(message);
     if (account === undefined) {
-      account = { toCome: 0, expectedBytes: 0, dueMark: 0, count: 0, bytes: 0 };
+      account = { toCome: 0, expectedBytes: 0, dueMark: 0, count: 0, bytes: 0, holds: 0 };
       this.#accounts.set(message, account);
     }
     const toCome = Math.min(this.#bytesToCome(account) + account.expectedBytes, BYTES_MAX / 2);

@@ -464,6 +464,7 @@ test('INCOMING-7: the mail of one node does not wait for all that another has se
   const own = { low: (total as ActorRef as ActorRefObject).low, high: 1 << 16 };
   for (let n = 0; n < 5_000; n++)
     link.receive(FrameKind.tell, { ...own, payload: new Uint8Array([1, 0, 0, 0]) });
+  await system.time.run(1);
   link.handler?.receive('third', encodeFrame(FrameKind.ask, { ...own, detail: 1, fromLow: 5_000 }));
   await system.settle();
   const before = Buffer.from(link.last(FrameKind.reply).payload).readUInt32LE();

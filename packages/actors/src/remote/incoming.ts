@@ -164,7 +164,7 @@ export class IncomingMail {
   retry(): boolean {
     const served: Queue[] = [];
     this.#thread.mail.notices.wakeOnce(() => {
-      for (const queue of [...this.#queues.values()].sort(heldFirst)) {
+      for (const queue of [...this.#queues.values()].toSorted(heldFirst)) {
         const { peer, own, frames } = queue;
         this.#advance(queue);
         this.#noteHolder(queue);

@@ -224,6 +224,14 @@ test('OWED-1: large answers are counted behind any number of small ones', () => 
   expect(answer(one, LENGTH, 100)).toBe(FITTING);
 });
 
+test('OWED-1: and before them, although the average is small', () => {
+  const { one, other, answer, burst, admitted } = accounts();
+  answer(one, LENGTH, 1);
+  answer(one, 10, 3_000);
+  burst(other, 100);
+  expect(admitted(one)).toBe(0);
+});
+
 test('OWED-1: small answers lower what is expected, and alone are not counted', () => {
   const { link, owed, one, other, answer, admitted } = accounts();
   answer(one, LENGTH);

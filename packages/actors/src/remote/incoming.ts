@@ -15,10 +15,6 @@
  *   message whose references find none is refused, and a sender that finds none is not named.
  * INCOMING-6: a pause takes another connection than the mail, and may not get through. A node that
  *   floods this one meanwhile (peer.ts) is not told that its frames have arrived.
- * INCOMING-7: queues take turns at the room that comes free. That of a node which floods an actor
- *   never gets empty, and would else keep the mail of all other nodes out.
- * INCOMING-8: room for answers goes to the oldest ask, as in a link. In turns, an ask would wait a
- *   whole round for each one before it in its queue.
  */
 import { idKey } from '../actor-id.js';
 import { ActorsError, textOf } from '../errors.js';
@@ -39,33 +35,17 @@ import { Bursts } from './bursts.js';
 import type { Cargo } from './cargo.js';
 import type { MailParts } from './exchange-parts.js';
 import { FrameKind } from './frame.js';
-import type { Frame, FrameReader, FrameRun } from './frame.js';
+import type { Frame, FrameReader } from './frame.js';
 import type { Account } from './owed-answers.js';
 import type { Peer } from './peer.js';
+import { PAUSE, Queue, RESUME } from './queue.js';
+import { queueKey, Queues } from './queues.js';
 import { RunBuffers } from './run-buffers.js';
 import type { Shapes } from './shapes.js';
 import { ifRoom } from './stand-ins.js';
 
 const MESSAGE_MASK = 0xffff;
-/** A node sends until it hears of it: the links have some 16 MiB more on their way. */
-const PAUSE = Object.freeze({ runs: 1_024, frames: 16_384, bytes: 2 ** 22 });
-/** So many small messages keep an actor busy until the node has heard of it. */
-const RESUME = Object.freeze({ runs: 256, frames: 8_192, bytes: 2 ** 20 });
 const NOBODY: IdWords = Object.freeze({ low: 0, high: 0 });
-
-/** Messages that wait for room at one actor, all of one node. */
-interface Queue {
-  readonly peer: Peer;
-  readonly own: IdWords;
-  /** Each at the first frame that waits. */
-  readonly runs: (Omit<FrameRun, 'frames'> & { readonly arrivedMs: number })[];
-  frames: number;
-  bytes: number;
-  /** Multiples of PAUSE that the node was told of. */
-  pauses: number;
-  /** That for which its first frame waits, if not for the mailbox or the heap. */
-  holder: Account | undefined;
-}
 
 /** See the file's header. */
 export class IncomingMail {
@@ -79,16 +59,13 @@ export class IncomingMail {
   readonly #backlogs: Backlogs;
   readonly #onPut: (own: IdWords) => void;
   readonly #buffers = new RunBuffers();
-  /** In the order of their turns. */
-  readonly #queues = new Map<string, Queue>();
+  readonly #queues = new Queues();
   readonly #waiting = new Map<number, number>();
   #isClosed = false;
   /** By `queueKey`: who was told since then to send no more. */
   readonly #turnedAway = new Set<string>();
   /** Of the ask in hand. */
   #deadlineMs = 0;
-  /** Of the same, if it has to wait by OWED-1. */
-  #holder: Account | undefined;
 
   /** @param onPut hears of mail for an actor: that of this thread announces itself to nobody */
   constructor(
@@ -108,17 +85,17 @@ export class IncomingMail {
 
   /** True while messages wait for room. */
   get waits(): boolean {
-    return this.#queues.size > 0;
+    return !this.#queues.isEmpty;
   }
 
-  /** True while some of them are for an actor that has ended: `retry` returns those. */
+  /** True while some of them are for an actor that has ended: `retry` will return those. */
   get hasDead(): boolean {
     return this.waitsFor(({ low, high }) => this.#isClosed || !this.#thread.isAlive(low, high));
   }
 
   /** True while some of them are for such an actor. */
   waitsFor(suits: (own: IdWords) => boolean): boolean {
-    return [...this.#queues.values()].some(({ own }) => suits(own));
+    return this.#queues.all.some(({ own }) => suits(own));
   }
 
   /** From now on all mail goes back, and its nodes are told to keep the rest. */
@@ -140,13 +117,18 @@ export class IncomingMail {
       this.#refuse(peer, frame, 'ACTORS_EXITED', 'has ended with its node');
       return;
     }
-    let queue = this.#queues.size === 0 ? undefined : this.#queues.get(queueKey(peer, own));
-    if (queue === undefined) {
-      if (this.#put(peer, own, frame, undefined)) return this.#onPut(own);
-      queue = { peer, own, runs: [], frames: 0, bytes: 0, pauses: 0, holder: undefined };
-      this.#queues.set(queueKey(peer, own), queue);
-      this.#noteHolder(queue);
-    }
+    const found = this.#queues.find(peer, own);
+    if (found !== undefined) return this.#enqueue(found, frame);
+    const holder = this.#holderOf(peer, own, frame, undefined);
+    if (holder === undefined && this.#put(peer, own, frame, undefined)) return this.#onPut(own);
+    const queue = new Queue(peer, own);
+    queue.waitFor(holder);
+    this.#enqueue(queue, frame);
+    this.#queues.add(queue);
+  }
+
+  #enqueue(queue: Queue, frame: FrameReader): void {
+    const { peer, own } = queue;
     const { reader, bytes, frames } = frame.takeRun(
       (attachment) => this.#attachments.hold(attachment), (length) => this.#buffers.take(length));
     queue.runs.push({ reader, bytes, arrivedMs: this.#thread.clock.monotonicMs() });
@@ -154,7 +136,7 @@ export class IncomingMail {
     this.#count(own, frames);
     queue.bytes += reader.bytes;
     peer.queuedBytes += reader.bytes;
-    const pauses = multiplesOf(queue, PAUSE);
+    const pauses = queue.multiplesOf(PAUSE);
     if (pauses <= queue.pauses) return;
     queue.pauses = pauses;
     peer.send(FrameKind.pause, this.#border.idHere(own));
@@ -162,39 +144,21 @@ export class IncomingMail {
 
   /** Lets what waits go on, as far as there is room. False if there was none. */
   retry(): boolean {
-    const served: Queue[] = [];
-    this.#thread.mail.notices.wakeOnce(() => {
-      for (const queue of [...this.#queues.values()].toSorted(heldFirst)) {
-        const { peer, own, frames } = queue;
-        this.#advance(queue);
-        this.#noteHolder(queue);
-        if (queue.frames < frames) {
-          served.push(queue);
-          this.#count(own, queue.frames - frames);
-          this.#onPut(own);
-        }
-        if (queue.pauses > 0 && !this.#isClosed && multiplesOf(queue, RESUME) === 0) {
-          queue.pauses = 0;
-          peer.send(FrameKind.resume, this.#border.idHere(own));
-        }
-        if (queue.frames === 0) this.#queues.delete(queueKey(peer, own));
+    let hadRoom = false;
+    this.#thread.mail.notices.wakeOnce(() => this.#queues.serve((queue) => {
+      const { peer, own, frames } = queue;
+      queue.waitFor(this.#advance(queue));
+      if (queue.frames < frames) {
+        hadRoom = true;
+        this.#count(own, queue.frames - frames);
+        this.#onPut(own);
       }
-    });
-    if (this.#queues.size > 1) for (const queue of served) this.#moveToBack(queue);
-    return served.length > 0;
-  }
-
-  #noteHolder(queue: Queue): void {
-    if (queue.holder !== undefined) queue.holder.holds -= 1;
-    queue.holder = this.#holder;
-    if (queue.holder !== undefined) queue.holder.holds += 1;
-    this.#holder = undefined;
-  }
-
-  /** INCOMING-7, unless it has ended. */
-  #moveToBack(queue: Queue): void {
-    const key = queueKey(queue.peer, queue.own);
-    if (this.#queues.delete(key)) this.#queues.set(key, queue);
+      if (queue.pauses > 0 && !this.#isClosed && queue.multiplesOf(RESUME) === 0) {
+        queue.pauses = 0;
+        peer.send(FrameKind.resume, this.#border.idHere(own));
+      }
+    }));
+    return hadRoom;
   }
 
   #count({ low, high }: IdWords, frames: number): void {
@@ -204,13 +168,17 @@ export class IncomingMail {
     else this.#waiting.set(key, count);
   }
 
-  #advance(queue: Queue): void {
+  /** @returns the holder of the ask at which it stops, if any */
+  #advance(queue: Queue): Account | undefined {
     const { peer, own, runs } = queue;
+    let isCleared = queue.holder === undefined;
     for (let first = runs[0]; first !== undefined; first = runs[0]) {
       const { reader: run, arrivedMs } = first;
       do {
         const { count } = run;
-        if (!this.#put(peer, own, run, arrivedMs)) return;
+        const holder = isCleared ? undefined : this.#holderOf(peer, own, run, arrivedMs);
+        if (holder !== undefined || !this.#put(peer, own, run, arrivedMs)) return holder;
+        isCleared = false;
         queue.frames -= 1 + run.count - count;
       } while (run.next());
       runs.shift();
@@ -218,12 +186,26 @@ export class IncomingMail {
       queue.bytes -= run.bytes;
       this.#attachments.release(run.attachment);
     }
+    return undefined;
   }
 
   /** A node is gone (INCOMING-4). */
   forget(peer: Peer): void {
-    for (const queue of this.#queues.values()) if (queue.peer === peer) queue.pauses = 0;
+    for (const queue of this.#queues.all) if (queue.peer === peer) queue.pauses = 0;
     this.answers.forget(peer);
+  }
+
+  /** OWED-1. An ask that `#put` will refuse need not wait for that. */
+  #holderOf(
+    peer: Peer, own: IdWords, frame: Frame, arrivedMs: number | undefined,
+  ): Account | undefined {
+    if (frame.kind !== FrameKind.ask || peer.state === 'gone' || this.#isClosed) return undefined;
+    const hasWaited = arrivedMs !== undefined;
+    if (hasWaited && this.#thread.clock.monotonicMs() > arrivedMs + frame.fromLow) return undefined;
+    const behaviour = this.#thread.behaviourOf(own.low, own.high);
+    if (behaviour < 0) return undefined;
+    const message = this.#shapes.of(behaviour)?.messages[frame.detail & MESSAGE_MASK];
+    return message === undefined ? undefined : peer.owed.holderOf(message, hasWaited);
   }
 
   /**
@@ -248,9 +230,6 @@ export class IncomingMail {
     }
     if (this.#thread.mail.roomOf(own.low, own.high) === 0) return false;
     if (!this.#backlogs.admits(own.low, frame.payloadBytes)) return false;
-    if (frame.kind === FrameKind.ask && peer.state !== 'gone')
-      this.#holder = peer.owed.holderOf(message, arrivedMs !== undefined);
-    if (this.#holder !== undefined) return false;
     try {
       const isUnnamedTell = frame.kind === FrameKind.tell && frame.number === 0;
       if (isUnnamedTell && isPlain(message) && frame.attachment === undefined)
@@ -351,24 +330,4 @@ export class IncomingMail {
 
 function isWhole({ isValue, hasBuffer, bytes }: MessageShape, frame: FrameReader): boolean {
   return hasBuffer ? frame.payloadBytes > 0 : isValue || frame.payloadBytes === bytes;
-}
-
-/** INCOMING-8; the others keep their order. */
-function heldFirst(one: Queue, other: Queue): number {
-  return heldSinceMs(one) - heldSinceMs(other);
-}
-
-function heldSinceMs({ holder, runs }: Queue): number {
-  return (holder === undefined ? undefined : runs[0]?.arrivedMs) ?? Number.MAX_VALUE;
-}
-
-function queueKey({ number }: Peer, { low, high }: IdWords): string {
-  return `${number} ${idKey(low, high)}`;
-}
-
-/** How often a queue has reached a mark, by the measure in which it is largest. */
-function multiplesOf(
-  { runs, frames, bytes }: Queue, mark: Readonly<Record<keyof typeof PAUSE, number>>,
-): number {
-  return Math.floor(Math.max(runs.length / mark.runs, frames / mark.frames, bytes / mark.bytes));
 }

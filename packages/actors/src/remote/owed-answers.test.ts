@@ -4,11 +4,13 @@ import type { MessageShape } from '../behaviour-shape.js';
 import type { ActorRef } from '../contract/ref.js';
 import { FAR, near, settled, standIn, Total } from '../fixtures/near-node.js';
 import type { ActorRefObject } from '../ref-object.js';
-import { FrameKind } from './frame.js';
+import { encodeFrame, FrameKind } from './frame.js';
 import { BYTES_MAX, OwedAnswers } from './owed-answers.js';
+import { PAUSE } from './queue.js';
 
 /** Their numbers among the messages of Total. */
 const [GET, LINE] = [1, 6];
+const ONE = new Uint8Array([1, 0, 0, 0]);
 const LENGTH = 500_000;
 const FITTING = Math.ceil(BYTES_MAX / 2 / LENGTH);
 
@@ -94,11 +96,49 @@ test('INCOMING-8: the oldest ask goes first, however many wait for its actor', a
   expect(answered().slice(FITTING)).toEqual([0, 1, 2, 3, 4, 5, 6].map((n) => FITTING + n));
 });
 
+test('INCOMING-8: an ask that had room for its answer waits only for its mailbox', async () => {
+  const { link, own, onTheWay, pass, answered, another, ask } = await scene();
+  link.handler?.changed({ id: 'third', number: FAR + 1, state: 'alive' });
+  await ask(FITTING);
+  await ask(1);
+  await ask(5, another());
+  const tell = encodeFrame(FrameKind.tell, { ...own, payload: ONE });
+  for (let n = 0; n < 1_000; n++) link.handler?.receive('third', tell);
+  onTheWay.shift();
+  await pass();
+  expect(answered()).toContain(FITTING);
+});
+
+test('INCOMING-1: a trickle of mail behind a held ask pauses nobody', async () => {
+  const { link, own, count, ask } = await scene();
+  await ask(FITTING);
+  await ask(1);
+  for (let n = 1; n < PAUSE.frames - 1; n++) link.receive(FrameKind.tell, { ...own, payload: ONE });
+  await ask(0);
+  expect(count(FrameKind.pause)).toBe(0);
+  await ask(1);
+  expect(count(FrameKind.pause)).toBe(1);
+});
+
+test('INCOMING-2: the first held ask is answered when its actor ends, or its time', async () => {
+  const { system, here, pass, answered, another, ask } = await scene();
+  await ask(FITTING);
+  await ask(1);
+  await ask(1, another());
+  system.exit(here, 'killed');
+  await pass();
+  await pass();
+  expect(answered().slice(FITTING)).toEqual([FITTING]);
+  await system.time.run(5_000);
+  await pass();
+  expect(answered().slice(FITTING)).toEqual([FITTING, FITTING + 1]);
+});
+
 test('OWED-1, INCOMING-4: those of a node that is gone hold up no mail behind them', async () => {
   const { link, system, here, own, pass, ask } = await scene();
   await ask(FITTING);
   await ask(60);
-  link.receive(FrameKind.tell, { ...own, payload: new Uint8Array([1, 0, 0, 0]) });
+  link.receive(FrameKind.tell, { ...own, payload: ONE });
   expect(await settled(system, here.ask.get())).toBe(0);
   link.handler?.changed({ id: 'far', number: FAR, state: 'gone' });
   await pass();

@@ -17,7 +17,7 @@ import type { MessageShape } from '../behaviour-shape.js';
 export const BYTES_MAX: number = 2 ** 24;
 /** From so many on their way on, a line is busy. */
 const BUSY_BYTES = 2 ** 20;
-/** Answers that are smaller on average take hardly more than their asks, and are not counted. */
+/** A smaller answer takes hardly more than its ask, and is counted only among larger ones. */
 const COUNTED_BYTES_MIN = 256;
 /** What is expected falls by no more with one answer, lest a small one among large ones decide. */
 const DECAY = 7 / 8;
@@ -32,7 +32,7 @@ export interface Account {
   /** On their way. */
   count: number;
   bytes: number;
-  /** Queues whose first ask waits for it; their owner counts them. */
+  /** Queues whose first ask waits for it (queue.ts). */
   holds: number;
 }
 

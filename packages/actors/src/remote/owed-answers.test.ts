@@ -44,6 +44,10 @@ async function scene() {
     answered: () => link.sent
       .filter(({ kind }) => kind === FrameKind.reply)
       .map(({ number }) => number),
+    /** Steps the control thread, and not the worker. */
+    look: () => {
+      for (const end of system.ends.slice(2)) end.step();
+    },
     another: () => (system.spawn(0, Total) as ActorRef as ActorRefObject).low,
     ask: (times: number, low?: number) => {
       receive(times, low);
@@ -97,7 +101,7 @@ test('INCOMING-8: the oldest ask goes first, however many wait for its actor', a
 });
 
 test('INCOMING-8: an ask that had room for its answer waits only for its mailbox', async () => {
-  const { link, own, onTheWay, pass, answered, another, ask } = await scene();
+  const { link, own, onTheWay, look, pass, answered, another, ask } = await scene();
   link.handler?.changed({ id: 'third', number: FAR + 1, state: 'alive' });
   await ask(FITTING);
   await ask(1);
@@ -105,8 +109,27 @@ test('INCOMING-8: an ask that had room for its answer waits only for its mailbox
   const tell = encodeFrame(FrameKind.tell, { ...own, payload: ONE });
   for (let n = 0; n < 1_000; n++) link.handler?.receive('third', tell);
   onTheWay.shift();
+  look();
   await pass();
-  expect(answered()).toContain(FITTING);
+  expect(answered().slice(FITTING).toSorted((a, b) => a - b)).toEqual([FITTING, FITTING + 1]);
+});
+
+test('OWED-1: asks behind mail that waited for its mailbox are held too', async () => {
+  const { link, own, count, ask } = await scene();
+  await ask(FITTING);
+  for (let n = 0; n < 300; n++) link.receive(FrameKind.tell, { ...own, payload: ONE });
+  await ask(5);
+  expect(count(FrameKind.reply)).toBe(FITTING);
+});
+
+test('INCOMING-8: one look hands out all the room, to any number of queues', async () => {
+  const { system, onTheWay, look, another, ask } = await scene();
+  await ask(FITTING);
+  const lows = Array.from({ length: 6 }, another);
+  for (const low of lows) await ask(1, low);
+  onTheWay.splice(0, 4);
+  look();
+  expect(system.step(0)).toBe(4);
 });
 
 test('INCOMING-1: a trickle of mail behind a held ask pauses nobody', async () => {

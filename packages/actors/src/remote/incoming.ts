@@ -145,7 +145,8 @@ export class IncomingMail {
   /** Lets what waits go on, as far as there is room. False if there was none. */
   retry(): boolean {
     let hadRoom = false;
-    this.#thread.mail.notices.wakeOnce(() => this.#queues.serve((queue) => {
+    const { clock, mail } = this.#thread;
+    mail.notices.wakeOnce(() => this.#queues.serve(clock.monotonicMs(), (queue) => {
       const { peer, own, frames } = queue;
       queue.waitFor(this.#advance(queue));
       if (queue.frames < frames) {

@@ -12,6 +12,7 @@ import { PAUSE } from './queue.js';
 const [GET, LINE] = [1, 6];
 const ONE = new Uint8Array([1, 0, 0, 0]);
 const LENGTH = 500_000;
+const payload = new Uint8Array(Uint32Array.of(LENGTH).buffer);
 const FITTING = Math.ceil(BYTES_MAX / 2 / LENGTH);
 
 async function scene() {
@@ -27,7 +28,6 @@ async function scene() {
     send(to, frames, attachment);
   };
   link.bufferedBytes = () => onTheWay.reduce((sum, bytes) => sum + bytes, 0);
-  const payload = new Uint8Array(Uint32Array.of(LENGTH).buffer);
   let asked = 0;
   /** The asks are numbered from 0 on. */
   const receive = (times: number, low = own.low): void => {
@@ -155,6 +155,23 @@ test('INCOMING-2: the first held ask is answered when its actor ends, or its tim
   await system.time.run(5_000);
   await pass();
   expect(answered().slice(FITTING)).toEqual([FITTING, FITTING + 1]);
+});
+
+test('INCOMING-9: so is one behind others, and the mail behind it goes on', async () => {
+  const { link, system, here, own, pass, answered, count, another, ask } = await scene();
+  await ask(FITTING);
+  await ask(1, another());
+  await ask(1);
+  const low = another();
+  link.receive(FrameKind.ask, { ...own, low, number: 99, detail: LINE, fromLow: 300, payload });
+  link.receive(FrameKind.tell, { ...own, payload: ONE });
+  system.exit(here, 'killed');
+  await pass();
+  await pass();
+  expect([answered().slice(FITTING), count(FrameKind.bounce)]).toEqual([[FITTING + 1], 1]);
+  await pass();
+  await pass();
+  expect(answered().slice(FITTING)).toEqual([FITTING + 1, 99]);
 });
 
 test('OWED-1, INCOMING-4: those of a node that is gone hold up no mail behind them', async () => {

@@ -6,12 +6,16 @@
  * INCOMING-8: room for answers goes to the queue with the oldest ask, as in a link. In turns, an
  *   ask would wait a whole round for each one before it in its queue. One that had such room is not
  *   held again while it waits for its mailbox: the two kinds of room may never come at once.
+ * INCOMING-9: a look costs the same however many queues are held. So those behind the oldest learn
+ *   only every SWEEP_MS that their actor has ended, or the time of their first ask.
  */
 import { idKey } from '../actor-id.js';
 import type { IdWords } from '../spawn.js';
 import type { Account } from './owed-answers.js';
 import type { Peer } from './peer.js';
 import type { Queue } from './queue.js';
+
+const SWEEP_MS = 50;
 
 /** See the file's header. */
 export class Queues {
@@ -20,6 +24,7 @@ export class Queues {
   readonly #turns = new Set<Queue>();
   /** The others, oldest first. */
   readonly #held = new Map<Account, Queue[]>();
+  #sweptMs = -Infinity;
 
   get isEmpty(): boolean {
     return this.#all.size === 0;
@@ -43,7 +48,9 @@ export class Queues {
    * Offers room to each that may find some; those that get empty are dropped.
    * @param offer takes frames out of a queue, and sets its holder
    */
-  serve(offer: (queue: Queue) => void): void {
+  serve(nowMs: number, offer: (queue: Queue) => void): void {
+    const isSweep = nowMs - this.#sweptMs >= SWEEP_MS;
+    if (isSweep) this.#sweptMs = nowMs;
     const turns = [...this.#turns];
     const hasMoved = (queue: Queue): boolean => {
       const { frames, holder } = queue;
@@ -54,6 +61,11 @@ export class Queues {
       for (let first = held[0]; first !== undefined && hasMoved(first); first = held[0]) {
         held.shift();
         this.#place(first);
+      }
+      // The oldest has found no room, so none of these can take any from it.
+      for (const queue of isSweep ? held.splice(0) : []) {
+        offer(queue);
+        this.#place(queue);
       }
       if (held.length === 0) this.#held.delete(account);
     }

@@ -8,17 +8,18 @@ import type { ActorRefObject } from '../ref-object.js';
 import { drainInbox, failedOutcome } from '../reply.js';
 import { SteppedControl } from '../testing/stepped-control.js';
 import { steppedSystem } from '../testing/stepped.js';
+import type { SteppedOptions } from '../testing/stepped.js';
 import { ActorThread } from '../thread.js';
 import { encodeFrame, FrameKind } from './frame.js';
 import { UNDONE_BYTES } from './reception.js';
 import { RemoteAsks } from './remote-asks.js';
 import { AHEAD_MAX } from './waiting-letters.js';
 
-const [GET, NOTE] = [1, 2];
+const [GET, NOTE, LINE] = [1, 2, 6];
 const idOf = (actor: ActorRef) => ({ low: (actor as ActorRefObject).low, high: 1 << 16 });
 
-function scene() {
-  const system = steppedSystem({ behaviours: [Total], workers: 1 });
+function scene(sizes: Partial<SteppedOptions> = {}) {
+  const system = steppedSystem({ behaviours: [Total], workers: 1, ...sizes });
   const { main, time } = system;
   const { memory, clock, timers, random, askTimeoutMs } = main;
   const link = new Link();
@@ -69,6 +70,36 @@ test('DRAIN-3: so does what comes while the node waits for that', async () => {
   link.bufferedBytes = () => 0;
   await pass(20);
   expect(closes).toEqual([2]);
+});
+
+test('DRAIN-3: asks that wait for room for their answers fail, and do not wait on', async () => {
+  const { system, link, control, pass } = scene({ heapMiB: 64 });
+  const send = link.send.bind(link);
+  let onTheWay = 0;
+  link.send = (to, frames, attachment) => {
+    onTheWay += frames.length + (attachment?.length ?? 0);
+    send(to, frames, attachment);
+  };
+  link.bufferedBytes = () => onTheWay;
+  const payload = new Uint8Array(Uint32Array.of(500_000).buffer);
+  const ask = async (times: number): Promise<void> => {
+    const to = idOf(system.spawn(0, Total));
+    for (let n = 0; n < times; n++)
+      link.receive(FrameKind.ask, { ...to, detail: LINE, fromLow: 5_000, payload });
+    await pass(5);
+    system.step(0);
+    await pass(5);
+  };
+  const replies = (): number => link.sent.filter(({ kind }) => kind === FrameKind.reply).length;
+  await ask(20);
+  await ask(2);
+  await ask(3);
+  expect(replies()).toBe(20);
+  control.post({ kind: 'stop' });
+  await pass(100);
+  expect(replies()).toBe(25);
+  const [, ended] = failedOutcome('ACTORS_EXITED', 'has ended');
+  expect(link.last(FrameKind.reply).payload).toEqual(ended);
 });
 
 test('DRAIN-3: the other node is told once to keep the rest, and not to go on', async () => {

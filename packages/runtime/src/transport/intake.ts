@@ -7,6 +7,7 @@
  */
 import type { OnReadOpts, Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
+import { isSharedArrayBuffer } from 'node:util/types';
 
 import type { FrameReader } from './frames.js';
 import { GREETING_BYTES, isGreeting } from './greeting.js';
@@ -16,11 +17,27 @@ import type { Source } from './turns.js';
 const SHARED = new Uint8Array(65_536);
 const NOTHING = new Uint8Array();
 
+/**
+ * After each read Node asks whether the `buffer` of the next is detached, in a way that throws for
+ * a SharedArrayBuffer. None ever is, so this view shows it another; libuv gets the true address.
+ */
+class SharedRoom extends Uint8Array<ArrayBufferLike> {
+  override get buffer(): ArrayBuffer {
+    return NOTHING.buffer;
+  }
+}
+
+function roomForNode(room: Uint8Array | undefined): Uint8Array {
+  if (room === undefined) return SHARED;
+  const { buffer, byteOffset, length } = room;
+  return isSharedArrayBuffer(buffer) ? new SharedRoom(buffer, byteOffset, length) : room;
+}
+
 /** See the file's header. */
 export class Intake {
   /** For a socket that reads into given memory. */
   readonly onread: OnReadOpts = {
-    buffer: () => this.#reader?.room ?? SHARED,
+    buffer: () => roomForNode(this.#reader?.room),
     callback: (count, buffer) => {
       if (buffer === SHARED) return this.#push(SHARED.subarray(0, count));
       const sinceMs = performance.now();

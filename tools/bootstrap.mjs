@@ -8,12 +8,11 @@
  * BOOT-3: a step that was interrupted is done again; nothing counts as done before its end.
  * BOOT-4: the verb's exit status is the exit status.
  */
-const LOWEST = [20, 17];
+const LOWEST = 26;
 
-const [major, minor] = process.versions.node.split('.').map(Number);
-if (major < LOWEST[0] || (major === LOWEST[0] && minor < LOWEST[1])) {
+if (Number.parseInt(process.versions.node, 10) < LOWEST) {
   process.stderr.write(
-    `Node ${process.versions.node} is too old: Ganglion needs ${LOWEST.join('.')} or later; ` +
+    `Node ${process.versions.node} is too old: Ganglion needs ${LOWEST} or later; ` +
       'install it from https://nodejs.org\n',
   );
   process.exit(1);

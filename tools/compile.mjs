@@ -11,7 +11,7 @@ import { inRoot, root } from './bootstrap/paths.mjs';
 const OPTIONS = {
   swcrc: false,
   sourceMaps: true,
-  jsc: { target: 'es2022', parser: { syntax: 'typescript' }, keepClassNames: true,
+  jsc: { target: 'esnext', parser: { syntax: 'typescript' }, keepClassNames: true,
     transform: { useDefineForClassFields: false } },
   module: { type: 'nodenext' },
 };

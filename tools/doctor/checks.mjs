@@ -38,7 +38,7 @@ export function cpuLevels(flags) {
 }
 
 const toolchain = () => [
-  { name: 'Node', value: `${process.versions.node} (20.17 or later)` },
+  { name: 'Node', value: `${process.versions.node} (26 or later)` },
   {
     name: 'C++ compiler',
     value: compilerOf(process.env.CXX ?? 'g++') ?? compilerOf('clang++'),

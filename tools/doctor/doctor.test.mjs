@@ -17,12 +17,12 @@ const doctor = (...args) =>
 describe('doctor', () => {
   test('says for each missing thing what is lost and how to get it, aligned', () => {
     const rows = [
-      { name: 'Node', value: '20.20.2' },
+      { name: 'Node', value: '26.15.1' },
       { name: 'CMake', value: undefined, loss: 'native kernels', install: 'apt-get install cmake' },
     ];
     expect(formatGroups([{ title: 'build', rows }]).split('\n')).toEqual([
       'build',
-      '  Node   20.20.2',
+      '  Node   26.15.1',
       '  CMake  missing',
       '         lost: native kernels',
       '         get:  apt-get install cmake',

@@ -123,12 +123,12 @@ describe('bootstrap', () => {
       'quickstart, test, doctor, bench, simulate, chaos, kernels, bundle, verify, build';
     expect(unknown.status).toBe(2);
     expect(unknown.stderr).toBe(`unknown verb quickstrat: choose one of ${verbs}\n`);
-    const code = "Object.defineProperty(process, 'versions', { value: { node: '18.20.0' } });";
+    const code = "Object.defineProperty(process, 'versions', { value: { node: '25.9.0' } });";
     const old = ['--import', `data:text/javascript,${encodeURIComponent(code)}`];
     checkout.put('packages/a/src/index.ts', 'export const changed = 1;\n');
     const { status, stderr } = await checkout.run(['build'], { node: old });
     expect(status).toBe(1);
-    expect(stderr).toMatch(/^Node 18\.20\.0 is too old: Ganglion needs 20\.17 or later; .*\n$/);
+    expect(stderr).toMatch(/^Node 25\.9\.0 is too old: Ganglion needs 26 or later; .*\n$/);
     expect(checkout.builds()).toBe(prepared.builds());
   });
 });

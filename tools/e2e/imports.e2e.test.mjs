@@ -4,12 +4,10 @@ import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
 import { inRoot } from '../bootstrap/paths.mjs';
 
-const HOOKS = `import { writeSync } from 'node:fs';
-  export const load = (url, context, next) => (writeSync(1, url + '\\n'), next(url, context));`;
-
 /** The entry of a thread throws on the main thread, once all its imports are loaded. */
-const IMPORT = `import { register } from 'node:module';
-  register(${JSON.stringify(`data:text/javascript,${encodeURIComponent(HOOKS)}`)});
+const IMPORT = `import { writeSync } from 'node:fs';
+  import { registerHooks } from 'node:module';
+  registerHooks({ load: (url, context, next) => (writeSync(1, url + '\\n'), next(url, context)) });
   await import(process.argv[1]).catch(() => undefined);`;
 
 function modulesOf(entry) {

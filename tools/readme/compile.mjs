@@ -1,18 +1,31 @@
 /** Type-checks examples that stand in documents, each as a module of its own. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import ts from 'typescript';
+import {
+  API, flattenDiagnosticMessage, ModuleKind, ModuleResolutionKind, ScriptTarget,
+} from 'typescript/sync';
 
 const OPTIONS = {
-  target: ts.ScriptTarget.ES2023,
-  lib: ['lib.es2024.d.ts'],
+  target: ScriptTarget.ES2025,
+  lib: ['lib.es2025.d.ts'],
   types: ['node'],
-  module: ts.ModuleKind.NodeNext,
-  moduleResolution: ts.ModuleResolutionKind.NodeNext,
+  module: ModuleKind.NodeNext,
+  moduleResolution: ModuleResolutionKind.NodeNext,
   strict: true,
   noEmit: true,
   skipLibCheck: true,
 };
+
+function diagnosticsOf(names) {
+  using compiler = new API();
+  const program = compiler.createProgram(names, OPTIONS);
+  return [
+    ...program.getProgramDiagnostics(),
+    ...program.getSyntacticDiagnostics(),
+    ...program.getGlobalDiagnostics(),
+    ...program.getSemanticDiagnostics(),
+  ];
+}
 
 /**
  * Sentences about blocks that do not compile. `blocks` are `[{ path, line, code }]`; packages are
@@ -30,12 +43,11 @@ export function compileBlocks(blocks, folder) {
     files.set(basename(file), block);
   }
   const names = [...files.keys()].map((name) => join(folder, name));
-  const program = ts.createProgram(names, OPTIONS);
-  return ts.getPreEmitDiagnostics(program).map(({ file, start, messageText }) => {
-    const text = ts.flattenDiagnosticMessageText(messageText, ' ');
-    const block = file === undefined ? undefined : files.get(basename(file.fileName));
+  return diagnosticsOf(names).map((diagnostic) => {
+    const { fileName, startPosition } = diagnostic;
+    const text = flattenDiagnosticMessage(diagnostic, ' ');
+    const block = fileName === undefined ? undefined : files.get(basename(fileName));
     if (block === undefined) return `example: ${text}`;
-    const { line } = file.getLineAndCharacterOfPosition(start);
-    return `${block.path}:${block.line + 1 + line} does not compile: ${text}`;
+    return `${block.path}:${block.line + 1 + startPosition.line} does not compile: ${text}`;
   });
 }

@@ -1,11 +1,11 @@
 /** Which module imports which, and the way a specifier leads to a file of this repository. */
 import { posix } from 'node:path';
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { walk } from './tree.mjs';
 
 const isTypeOnly = (clause) => {
   if (clause === undefined) return false;
-  if (clause.isTypeOnly) return true;
+  if (clause.phaseModifier === ts.SyntaxKind.TypeKeyword) return true;
   const names = clause.namedBindings ?? clause;
   const elements = names.elements;
   if (clause.name !== undefined || elements === undefined) return false;

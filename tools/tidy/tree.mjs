@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import ts from 'typescript';
+import { API } from 'typescript/sync';
 
 const CODE = /\.(ts|mts|mjs|js)$/;
 const CPP = /\.(cc|h|inc|cu)$/;
@@ -14,6 +14,15 @@ const CONFIG = /(^|\/)[a-z]+\.config\.ts$/;
 
 /** Layers from the bottom up; a layer may import only those before it. */
 export const LAYERS = ['runtime', 'distribution', 'memory', 'gpu', 'actors', 'app'];
+
+let compiler;
+
+/** The compiler is a process: it starts with the first file, and ends with ours. */
+function parse(path, text) {
+  compiler ??= new API();
+  using parsed = compiler.createSourceFile(path, text);
+  return parsed.sourceFile;
+}
 
 export class SourceFile {
   #syntax;
@@ -36,7 +45,7 @@ export class SourceFile {
 
   /** TypeScript's syntax tree; only for code. */
   get syntax() {
-    this.#syntax ??= ts.createSourceFile(this.path, this.text, ts.ScriptTarget.Latest, true);
+    this.#syntax ??= parse(this.path, this.text);
     return this.#syntax;
   }
 
@@ -83,5 +92,5 @@ export function readTree(root) {
 /** Calls `visit` for a node and everything below it. */
 export function walk(node, visit) {
   visit(node);
-  ts.forEachChild(node, (child) => walk(child, visit));
+  node.forEachChild((child) => walk(child, visit));
 }

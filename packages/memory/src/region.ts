@@ -8,8 +8,8 @@
  * REGION-1: sections do not overlap, lie in the order given, and start at a multiple of their
  * alignment.
  * REGION-2: the same list of sections gives the same plan on every thread.
- * REGION-3: a region is at most 4 GiB, so that every word index is below 2^30 and every typed array
- * is legal on Node 20 (2^32 elements).
+ * REGION-3: a region is at most 4 GiB, so that every word index is below 2^30 and every byte offset
+ * is an address of a WebAssembly memory.
  * REGION-4: the buffer never grows; pages that nobody touches take no memory.
  * REGION-5: a region begins at a page, so that an alignment within it is one of the machine: it is
  * a WebAssembly memory. (A SharedArrayBuffer comes from malloc, and begins 16 bytes into a cache

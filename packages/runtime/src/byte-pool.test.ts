@@ -21,10 +21,7 @@ test.each([3, 2_000])('a copy of %i bytes does not change with its source', (len
 
 test('who transfers the buffer of pooled bytes takes nothing from the others', () => {
   const [one, other] = [copyOf(Uint8Array.of(1)), copyOf(Uint8Array.of(2))];
-  try {
-    structuredClone(one, { transfer: [one.buffer as ArrayBuffer] });
-  } catch {
-    // Node 20 copies it; later ones refuse.
-  }
+  expect(() => structuredClone(one, { transfer: [one.buffer as ArrayBuffer] }))
+    .toThrow(expect.objectContaining({ name: 'DataCloneError' }));
   expect([...one, ...other]).toEqual([1, 2]);
 });

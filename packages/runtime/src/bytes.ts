@@ -8,7 +8,7 @@ export function isBytes(value: unknown): value is Uint8Array {
   return isUint8Array(value) && (value.length > 0 || isAttached(value));
 }
 
-/** Node 20 has no `detached`. */
+/** `detached` does not tell of a buffer that has shrunk. */
 function isAttached(bytes: Uint8Array): boolean {
   try {
     bytes.at(0);

@@ -75,7 +75,7 @@ function start(options: ThreadOptions, handler: ThreadHandler): Thread {
         const text = `thread ${name} (${id}) has ended and takes no message`;
         throw new RuntimeError('RUNTIME_THREAD_ENDED', text);
       }
-      worker.postMessage(message, transfer as readonly Transferable[]);
+      worker.postMessage(message, transfer as Transferable[]);
     },
     terminate: async () => {
       await worker.terminate();
@@ -100,7 +100,7 @@ export function ownThread(): OwnThread {
   return {
     id: threadId,
     data: workerData as unknown,
-    post: (message, transfer) => port.postMessage(message, transfer as readonly Transferable[]),
+    post: (message, transfer) => port.postMessage(message, transfer as Transferable[]),
     onMessage: (handle) => {
       port.on('message', handle);
       return () => port.off('message', handle);

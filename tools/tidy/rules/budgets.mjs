@@ -1,5 +1,5 @@
 /** Lengths of files, functions and lines. */
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { walk } from '../tree.mjs';
 
 export const BUDGETS = Object.freeze({
@@ -16,8 +16,8 @@ const isFunction = (node) =>
   ts.isArrowFunction(node) ||
   ts.isMethodDeclaration(node) ||
   ts.isConstructorDeclaration(node) ||
-  ts.isGetAccessor(node) ||
-  ts.isSetAccessor(node);
+  ts.isGetAccessorDeclaration(node) ||
+  ts.isSetAccessorDeclaration(node);
 
 function nameOf(node) {
   if (ts.isConstructorDeclaration(node)) return 'constructor';

@@ -1,5 +1,5 @@
 /** Every error code is documented in its package's README and named by a test. */
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { posix } from 'node:path';
 import { walk } from '../tree.mjs';
 

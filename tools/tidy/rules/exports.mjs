@@ -1,5 +1,5 @@
 /** What modules and packages let out: listed names only. */
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { importsOf, packageOf } from '../imports.mjs';
 
 /** Vitest and nx load a default export by name. */

@@ -1,5 +1,5 @@
 /** Time, randomness and sleeping come in as values: their globals belong to the runtime package. */
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { walk } from '../tree.mjs';
 
 const MEMBERS = new Set([

@@ -1,5 +1,5 @@
 /** Names of files, folders and declared symbols. */
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { walk } from '../tree.mjs';
 
 const VAGUE = ['manager', 'helper', 'helpers', 'util', 'utils', 'common', 'misc', 'enhanced', 'v2'];

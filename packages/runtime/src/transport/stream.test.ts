@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { listening, observer, rawServer, withResolvers } from '../fixtures/transport-observer.js';
+import { listening, observer, rawServer } from '../fixtures/transport-observer.js';
 import type { Listening } from '../fixtures/transport-observer.js';
 import { nodeRuntime } from '../node-runtime.js';
 import type { SocketTransportOptions } from './options.js';
@@ -32,7 +32,7 @@ function stranger(
   const port = Number(address.split(':').at(-1));
   const socket = connect({ port, host: '127.0.0.1', localAddress });
   const chunks: Buffer[] = [];
-  socket.on('data', (chunk) => chunks.push(chunk));
+  socket.on('data', (chunk: Buffer) => chunks.push(chunk));
   socket.on('error', () => undefined);
   const received = new Promise<string>((resolve) => {
     socket.on('close', () => resolve(Buffer.concat(chunks).toString('latin1')));
@@ -49,6 +49,20 @@ async function strangerAddress(onSocket: (socket: Socket) => void): Promise<stri
   onTestFinished(() => void server.close());
   return `tcp://127.0.0.1:${port}`;
 }
+
+it('a frame is read into shared memory that its handler gives', async () => {
+  const frame = Uint8Array.from({ length: 1_000_000 }, (_, at) => at % 251);
+  const given = new Uint8Array(new SharedArrayBuffer(frame.length));
+  const { promise: arrived, resolve } = Promise.withResolvers<Uint8Array>();
+  const listener = await tcpTransport().listen('tcp://127.0.0.1:0', () =>
+    ({ allocate: () => given, onFrame: resolve, onClose: () => undefined }));
+  onTestFinished(() => listener.close());
+  const connection = await tcpTransport().connect(listener.address, observer());
+  connection.send(frame);
+  expect((await arrived) === given).toBe(true);
+  expect(Buffer.compare(given, frame)).toBe(0);
+  connection.close();
+});
 
 describe('tcpTransport against peers that misbehave', () => {
   it('RUNTIME_CONNECTION_REFUSED: a peer that answers something else', async () => {
@@ -184,7 +198,7 @@ describe('tcpTransport against peers that misbehave', () => {
     const [frames, frame] = [48, new Uint8Array(2 ** 20)];
     const { timers } = nodeRuntime();
     let takenBytes = 0;
-    const { promise: ended, resolve } = withResolvers<unknown>();
+    const { promise: ended, resolve } = Promise.withResolvers<unknown>();
     const address = await strangerAddress((socket) => {
       socket.on('close', resolve).write(GREETING);
       socket.on('data', ({ length }) => {

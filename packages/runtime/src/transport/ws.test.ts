@@ -20,7 +20,7 @@ async function wsListening(options: SocketTransportOptions = {}): Promise<Listen
 
 /** The address of a TCP server that a test drives by hand. */
 async function strangerAddress(onSocket: (socket: Socket) => void): Promise<string> {
-  const { server, port } = await rawServer(onSocket);
+  const { server, port } = await rawServer((socket) => onSocket(socket.on('error', () => {})));
   onTestFinished(() => void server.close());
   return `ws://127.0.0.1:${port}`;
 }
@@ -84,16 +84,19 @@ describe('wsTransport against peers that misbehave', () => {
     });
   });
 
-  it('RUNTIME_CONNECTION_REFUSED: a peer that speaks no WebSocket', async () => {
+  it('RUNTIME_CONNECTION_REFUSED: a peer that speaks first, and no WebSocket', async () => {
     const address = await strangerAddress((socket) => socket.end('SSH-2.0-other\r\n'));
     const client = observer();
+    // Node hangs up on bytes that have come before its request, and parses later ones.
     await expect(wsTransport().connect(address, client)).rejects.toMatchObject({
       code: 'RUNTIME_CONNECTION_REFUSED',
+      cause: { code: expect.stringMatching(/^(ECONNRESET|HPE_.*)$/) as string },
     });
   });
 
   it('RUNTIME_PEER_SILENT: a peer that is full is known to be there', async () => {
-    const address = await strangerAddress((socket) => socket.end('HTTP/1.1 503 Full\r\n\r\n'));
+    const address = await strangerAddress((socket) =>
+      socket.once('data', () => socket.end('HTTP/1.1 503 Full\r\n\r\n')));
     await expect(wsTransport().connect(address, observer())).rejects.toMatchObject({
       code: 'RUNTIME_CONNECTION_REFUSED', cause: { code: 'RUNTIME_PEER_SILENT' },
     });
@@ -103,7 +106,7 @@ describe('wsTransport against peers that misbehave', () => {
     const sockets: Socket[] = [];
     const address = await strangerAddress((socket) => {
       sockets.push(socket);
-      socket.write('HTTP/1.1 101 and\r\nthen: nothing\r\n');
+      socket.once('data', () => socket.write('HTTP/1.1 101 and\r\nthen: nothing\r\n'));
     });
     onTestFinished(() => sockets.forEach((socket) => socket.destroy()));
     const connecting = wsTransport({ connectTimeoutMs: 20 }).connect(address, observer());

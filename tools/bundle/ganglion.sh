@@ -2,11 +2,12 @@
 # Runs what this folder holds, with the Node that it brings. Needs nothing from PATH.
 here=${0%/*}
 node=$here/bin/node
+export LD_LIBRARY_PATH="${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$here/lib"
 export GANGLION_KERNELS="${GANGLION_KERNELS-$here/kernels}"
 case ${1-} in
   kits)
     shift
-    GANGLION_KITS="$*" exec "$node" --test "$here/tools/bundle/kits.mjs"
+    GANGLION_KITS="$*" exec "$node" --test --test-reporter=tap "$here/tools/bundle/kits.mjs"
     ;;
   bench)
     shift

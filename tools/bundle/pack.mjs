@@ -10,7 +10,7 @@ import {
   statSync, symlinkSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { addonFile } from '../bootstrap/paths.mjs';
 
 /** What tar understands by itself. */
@@ -38,6 +38,7 @@ export function packBundle(root, { name, file, kernels }) {
   try {
     const target = join(scratch, name);
     copyNode(target);
+    copyLibatomic(target);
     copyPackages(root, target);
     if (kernels !== undefined && existsSync(kernels))
       cpSync(kernels, join(target, 'kernels'), { recursive: true });
@@ -55,7 +56,8 @@ export function packBundle(root, { name, file, kernels }) {
 
 /** Those of Debian, conda and Homebrew leave libuv, OpenSSL or all of Node to shared libraries. */
 export function isStandaloneNode(variables = process.config.variables) {
-  return !Object.keys(variables).some((name) => name.startsWith('node_shared') && variables[name]);
+  return !Object.entries(variables)
+    .some(([name, value]) => name.startsWith('node_shared') && value === true);
 }
 
 /** This Node, without its symbols where there is a `strip`. */
@@ -69,6 +71,15 @@ function copyNode(target) {
   spawnSync('strip', [node]);
   const { stdout } = spawnSync(node, ['-p', '1 + 1'], { encoding: 'utf8', env: {} });
   if (stdout?.trim() !== '2') throw new Error(`a copy of ${process.execPath} does not run alone`);
+}
+
+/** Node is linked to it, and small systems and containers have none. */
+function copyLibatomic(target) {
+  const library = process.report.getReport().sharedObjects
+    .find((path) => basename(path).startsWith('libatomic.so'));
+  if (library === undefined) return;
+  mkdirSync(join(target, 'lib'));
+  copyFileSync(library, join(target, 'lib', basename(library)));
 }
 
 function copyPackages(root, target) {

@@ -34,6 +34,15 @@ describe.skipIf(!canPack)('a bundle in an empty folder, with an empty PATH', () 
     expect([status, /^# fail .*$/m.exec(stdout)?.[0]]).toEqual([0, '# fail 0']);
   }, 120_000);
 
+  test('takes no libatomic from the host', () => {
+    const options = { env: { LD_DEBUG: 'libs' }, encoding: 'utf8' };
+    const { stderr } = spawnSync(join(folder, 'ganglion', 'ganglion'), ['--help'], options);
+    const libraries = stderr.match(/(?<=calling init: ).*/g);
+    expect(libraries).toContainEqual(expect.stringContaining('libstdc++'));
+    expect(libraries.filter((path) => /libatomic/.test(path) && !path.startsWith(folder)))
+      .toEqual([]);
+  });
+
   test('fails for a backend that is not known', () => {
     const { status, stdout } = run('kits', 'abacus');
     expect([status, stdout]).toEqual([1, expect.stringContaining('known are reference, ')]);
@@ -58,6 +67,7 @@ test('what it cannot make is refused in a sentence', () => {
 
 test.each([
   [{ node_shared: false, node_shared_libuv: false, node_use_openssl: true }, true],
+  [{ node_shared_zlib: false, node_shared_zlib_include_dirs: [] }, true],
   [{ node_shared: true }, false],
   [{ node_shared: false, node_shared_openssl: true }, false],
 ])('a Node built with %o is all that a bundle needs of it: %s', (variables, isEnough) => {

@@ -89,9 +89,8 @@ class MainSystem implements ActorSystem {
   #isReady = false;
   #state: 'running' | 'stopping' | 'stopped' = 'running';
   #stopped: Promise<void> | undefined;
-  #onReady:
-    { readonly resolve: () => void; readonly reject: (error: ActorsError) => void } | undefined;
-  #onStopping: (() => void) | undefined;
+  readonly #ready = Promise.withResolvers<void>();
+  readonly #stopping = Promise.withResolvers<void>();
   #onStopped: (() => void) | undefined;
   /** Of the calls of `leave` that wait, which one request serves. */
   readonly #onLeft: ((error: ActorsError | undefined) => void)[] = [];
@@ -132,12 +131,8 @@ class MainSystem implements ActorSystem {
         onExit: () => this.#controlExited(cause),
       },
     );
-    this.started = new Promise((resolve, reject) => {
-      this.#onReady = { resolve, reject };
-    });
-    this.stopping = new Promise((resolve) => {
-      this.#onStopping = resolve;
-    });
+    this.started = this.#ready.promise;
+    this.stopping = this.#stopping.promise;
     void this.#pump();
   }
 
@@ -273,7 +268,7 @@ class MainSystem implements ActorSystem {
   async #stop(): Promise<void> {
     if (this.#state === 'running') {
       this.#state = 'stopping';
-      this.#onStopping?.();
+      this.#stopping.resolve();
       const { words, memory } = this.#thread;
       Atomics.store(words, memory.region.plan.sections.system.word + SystemBlock.word.stopping, 1);
       await new Promise<void>((resolve) => {
@@ -291,7 +286,7 @@ class MainSystem implements ActorSystem {
   #end(text: string): void {
     if (this.#state === 'stopped') return;
     this.#state = 'stopped';
-    this.#onStopping?.();
+    this.#stopping.resolve();
     // The port may be heard before the wake-up for replies that came earlier.
     drainInbox(this.#thread);
     endEverybody(this.#thread.memory);
@@ -309,7 +304,7 @@ class MainSystem implements ActorSystem {
     switch (message.kind) {
       case 'ready':
         this.#isReady = true;
-        this.#onReady?.resolve();
+        this.#ready.resolve();
         return;
       case 'event':
         this.options.onEvent(message.event);
@@ -346,7 +341,7 @@ class MainSystem implements ActorSystem {
 
   #fail(text: string, options?: ErrorOptions): void {
     const isNews = this.#state === 'running' && this.#isReady;
-    this.#onReady?.reject(new ActorsError('ACTORS_SYSTEM_STOPPED', text, options));
+    this.#ready.reject(new ActorsError('ACTORS_SYSTEM_STOPPED', text, options));
     this.#end(text);
     void this.#control.terminate();
     if (isNews) this.options.onEvent({ kind: 'ended', text });

@@ -30,23 +30,8 @@ test('LIVES-1: an exit that comes with a start wins, and each is reported', () =
   expect(reports).toEqual([Report.exited, Report.exited, Report.started]);
 });
 
-interface Deferred {
-  readonly promise: Promise<void>;
-  readonly resolve: () => void;
-  readonly reject: (error: Error) => void;
-}
-
-function deferred(): Deferred {
-  let settle: Pick<Deferred, 'resolve' | 'reject'> | undefined;
-  const promise = new Promise<void>((resolve, reject) => {
-    settle = { resolve, reject };
-  });
-  if (settle === undefined) throw new Error('an executor runs at once');
-  return { promise, ...settle };
-}
-
-let starting = deferred();
-let ending = deferred();
+let starting = Promise.withResolvers<void>();
+let ending = Promise.withResolvers<void>();
 const terminated: string[] = [];
 
 const Patient = actor(import.meta.url, 'Patient', {
@@ -78,8 +63,8 @@ function system(sizes: { readonly maxActors?: number; readonly generations?: num
   readonly stepped: SteppedSystem;
   readonly signal: (ref: ActorRef, bits: number) => boolean;
 } {
-  starting = deferred();
-  ending = deferred();
+  starting = Promise.withResolvers<void>();
+  ending = Promise.withResolvers<void>();
   terminated.length = 0;
   seen.length = 0;
   const stepped = steppedSystem({ behaviours: [Quiet, Patient, Endless], slots: 512, ...sizes });

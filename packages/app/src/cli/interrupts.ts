@@ -5,11 +5,9 @@ import { ExitStatus } from './status.js';
 /** A terminal signals all its processes, and npm passes on what it gets: one key, two signals. */
 const ECHO_MS = 100;
 
-let hear: () => void;
+const first = Promise.withResolvers<void>();
 /** Resolves when a listener of this process has heard its first signal. */
-export const signalled: Promise<void> = new Promise((resolve) => {
-  hear = resolve;
-});
+export const signalled: Promise<void> = first.promise;
 
 /**
  * `exit` waits for threads that are in a blocking call, so the signal follows its listeners; a
@@ -27,7 +25,7 @@ function endAtOnce(): void {
 export function interruptListener(clock: Clock, windUp: () => void): (signal?: string) => void {
   let firstMs: number | undefined;
   return (signal) => {
-    hear();
+    first.resolve();
     if (firstMs === undefined) windUp();
     if (signal === 'SIGHUP') return;
     if (firstMs === undefined) firstMs = clock.monotonicMs();

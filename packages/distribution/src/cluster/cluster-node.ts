@@ -54,8 +54,8 @@ export class ClusterNode implements Cluster {
   readonly #heardMs = new Map<string, number>();
   #self: RegisteredNode | undefined;
   #stopping: Promise<void> | undefined;
-  readonly ended: Promise<Error | undefined>;
-  #onEnded: (reason: Error | undefined) => void = () => undefined;
+  readonly #end = Promise.withResolvers<Error | undefined>();
+  readonly ended: Promise<Error | undefined> = this.#end.promise;
   #timer: Timer | undefined;
   #nextAskMs = 0;
 
@@ -64,9 +64,6 @@ export class ClusterNode implements Cluster {
     const log = new RegistryLog(options.storage, (...news) => this.#follow(...news));
     this.#parts = parts;
     this.#log = log;
-    this.ended = new Promise((resolve) => {
-      this.#onEnded = resolve;
-    });
     this.#roll = new Roll((event) => {
       const known = this.#roll.first(ADDRESSES_MAX + 1); // one may be this node
       parts.addressBook.note(known.filter(({ node }) => node.id !== options.id));
@@ -381,7 +378,7 @@ export class ClusterNode implements Cluster {
   async #stop(reason: Error | undefined): Promise<void> {
     this.#timer?.cancel();
     this.#farewell.end();
-    this.#stopping ??= this.#parts.close().finally(() => this.#onEnded(reason));
+    this.#stopping ??= this.#parts.close().finally(() => this.#end.resolve(reason));
     await this.#stopping;
   }
 }

@@ -8,7 +8,7 @@ import type { ClusterNodeParts } from './node-parts.js';
 /** See the file's header. */
 export class Comeback {
   readonly #parts: ClusterNodeParts;
-  #settle: { resolve(): void; reject(error: unknown): void } | undefined;
+  #settle: PromiseWithResolvers<void> | undefined;
   /** Why the last connection could not be made, and the last that a port refused. */
   #failure: unknown;
   #refusal: { readonly error: DistributionError; readonly atMs: number } | undefined;
@@ -29,9 +29,8 @@ export class Comeback {
     const leftMs = Math.max(0, endMs - clock.monotonicMs());
     const limit = timers.after(leftMs, () => this.reject(this.#lateness(joinMs)));
     try {
-      await new Promise<void>((resolve, reject) => {
-        this.#settle = { resolve, reject };
-      });
+      this.#settle = Promise.withResolvers();
+      await this.#settle.promise;
     } finally {
       this.#settle = undefined;
       limit.cancel();

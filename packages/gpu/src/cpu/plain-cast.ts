@@ -5,13 +5,10 @@ import type { DType } from '../contract.js';
 /** Numbers as memory holds them: the bits of bf16 and f16, else the numbers. */
 export type Held = Float32Array | Int32Array | Uint16Array | Uint8Array;
 
-const LEAST_NORMAL_F16 = 2 ** -14;
-const LEAST_F16 = 2 ** -24;
-/** From here on the nearest f16 is infinite. */
-const BEYOND_F16 = 65_520;
-
 const scratch = new Float32Array(1);
 const scratchBits = new Uint32Array(scratch.buffer);
+const half = new Float16Array(1);
+const halfBits = new Uint16Array(half.buffer);
 
 function bitsOf(x: number): number {
   scratch[0] = x;
@@ -38,22 +35,15 @@ export function fromBf16(bits: number): number {
 }
 
 export function toF16(x: number): number {
-  const sign = (bitsOf(x) >>> 16) & 0x8000;
-  if (Number.isNaN(x)) return sign | 0x7e00;
-  const size = Math.abs(x);
-  if (size >= BEYOND_F16) return sign | 0x7c00;
-  // The sum's last bit is worth 2^-24, as the last of a subnormal f16 is.
-  if (size < LEAST_NORMAL_F16) return sign | (bitsOf(Math.fround(size) + 0.5) - bitsOf(0.5));
-  const bits = bitsOf(size);
-  return sign | ((bits - (112 << 23) + 0xfff + ((bits >>> 13) & 1)) >>> 13);
+  if (Number.isNaN(x)) return ((bitsOf(x) >>> 16) & 0x8000) | 0x7e00;
+  half[0] = Math.fround(x);
+  return halfBits[0] as number; // one element, always there
 }
 
-export function fromF16(half: number): number {
-  const sign = (half & 0x8000) === 0 ? 1 : -1;
-  const size = half & 0x7fff;
-  if (size < 0x400) return sign * size * LEAST_F16;
-  if (size >= 0x7c00) return size > 0x7c00 ? Number.NaN : sign * Infinity;
-  return sign * fromBits((size << 13) + (112 << 23));
+export function fromF16(bits: number): number {
+  if ((bits & 0x7fff) > 0x7c00) return Number.NaN;
+  halfBits[0] = bits;
+  return half[0] as number; // one element, always there
 }
 
 function toWhole(x: number, least: number, most: number): number {

@@ -275,6 +275,11 @@ export class ThreadHeap {
     return this.end.allocate(sizeBytes);
   }
 
+  /** Copies bytes to the beginning of a block. */
+  fill(block: number, source: Uint8Array): void {
+    copyParts([source], this.bytes, this.blocks.byteOffset(block));
+  }
+
   /** A private copy of a block's first bytes. */
   load(block: number, length: number): Uint8Array {
     const at = this.blocks.byteOffset(block);

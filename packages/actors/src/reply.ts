@@ -11,6 +11,7 @@
  * A reply's slot carries its outcome in the header's `message` word, and the ask's ticket.
  */
 import { indexOfId } from './actor-id.js';
+import { storeAnswer } from './answer-room.js';
 import { addressOf } from './dead-letters.js';
 import { ActorsError } from './errors.js';
 import type { DeadLetterCause } from './contract/inspection.js';
@@ -43,6 +44,7 @@ const MESSAGE = MessageSlot.plain.message;
 const PAYLOAD_BYTES = MessageSlot.plain.payloadBytes;
 const FAILURE = 1;
 const FAILURE_TEXT_BYTES = INLINE_BYTES - 4;
+const NO_ROOM_TEXT = 'has answered, but its node has no room for that (option heapMiB)';
 
 /** Codes that travel as a failed reply. */
 const FAILURES: readonly ActorsErrorCode[] = [
@@ -181,9 +183,19 @@ function writeEncodedReply(
     dispatchReply(thread, at, flags, encoded.length);
     return;
   }
-  const block = given === 0 ? thread.heap.store(encoded) : given;
+  const block = given === 0 ? blockFor(thread, at, encoded) : given;
+  if (block === 0) {
+    sendFailure(thread, at, 'ACTORS_HEAP_EXHAUSTED', NO_ROOM_TEXT);
+    return;
+  }
   nameBlock(thread, slot, block, encoded.length);
   dispatchReply(thread, at, flags | IN_BLOCK, encoded.length);
+}
+
+/** The control thread's asks are other nodes' (ANSWER-ROOM-1). */
+function blockFor(thread: ActorThread, at: number, encoded: Uint8Array): number {
+  const isRemote = thread.words[at + ASK_THREAD] === CONTROL_THREAD;
+  return isRemote ? storeAnswer(thread, encoded) : thread.heap.store(encoded);
 }
 
 /**

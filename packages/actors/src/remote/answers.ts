@@ -90,7 +90,7 @@ export class Answers {
     const [detail, given] = readOutcome(this.#thread, slot);
     try {
       const { payload, rest } = this.#border.leave(peer, answerOf(result, detail), given);
-      const attachment = payload === given ? this.#attachments.lend(slot) : undefined;
+      const attachment = payload === given ? this.#attachments.lendAnswer(slot) : undefined;
       if (attachment === undefined) peer.send(FrameKind.reply, { number, detail, payload, rest });
       else peer.send(FrameKind.reply, { number, detail }, attachment);
     } catch (error) {

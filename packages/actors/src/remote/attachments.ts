@@ -7,13 +7,11 @@
  * ATTACHMENT-2: what has come and must wait leaves the heap, but for some that are in at most an
  *   eighth of its segments. Else a message could wait for room that others have who wait for it.
  */
+import { ATTACHED_BYTES_MIN, countArrived, countLeaving } from '../answer-room.js';
 import { BulkTraffic } from '../bulk-traffic.js';
 import { SHAREABLE_BYTES_MIN } from '../memory.js';
 import type { ActorThread } from '../thread.js';
 import { blockIn, payloadIn, takeBlock } from '../value-message.js';
-
-/** From this size on a copy costs more than what an attachment brings with it. */
-const ATTACHED_BYTES_MIN = 16_384;
 
 /** See the file's header. */
 export class Attachments {
@@ -23,6 +21,8 @@ export class Attachments {
   readonly #blocks = new Map<Uint8Array, number>();
   /** Those that wait in the heap. */
   readonly #held = new Set<Uint8Array>();
+  /** Those that are answers on their way out. */
+  readonly #answers = new Set<Uint8Array>();
 
   constructor(thread: ActorThread) {
     this.#thread = thread;
@@ -38,6 +38,15 @@ export class Attachments {
     this.#blocks.set(payload, takeBlock(thread, slot));
     this.#traffic.add(payload.length);
     return payload;
+  }
+
+  /** The same for the slot of a reply, which is counted (ANSWER-ROOM-2). */
+  lendAnswer(slot: number): Uint8Array | undefined {
+    const answer = this.lend(slot);
+    if (answer === undefined) return undefined;
+    this.#answers.add(answer);
+    countLeaving(this.#thread, answer);
+    return answer;
   }
 
   /** Where an attachment is to arrive; undefined if the heap has no room now. */
@@ -64,7 +73,7 @@ export class Attachments {
 
   /** Says whether a message has the block; if none has, all is as it was before `blockFor`. */
   settle(payload: Uint8Array, block: number, isTaken: boolean): void {
-    if (isTaken) this.#blocks.delete(payload);
+    if (isTaken) this.#forget(payload);
     else if (block !== 0 && !this.#blocks.has(payload)) this.#thread.heap.free(block);
   }
 
@@ -86,7 +95,12 @@ export class Attachments {
   free(attachment: Uint8Array | undefined): void {
     const block = attachment === undefined ? undefined : this.#blocks.get(attachment);
     if (attachment === undefined || block === undefined || this.#held.has(attachment)) return;
-    this.#blocks.delete(attachment);
     this.#thread.heap.free(block);
+    this.#forget(attachment);
+  }
+
+  #forget(attachment: Uint8Array): void {
+    this.#blocks.delete(attachment);
+    if (this.#answers.delete(attachment)) countArrived(this.#thread, attachment);
   }
 }

@@ -92,6 +92,16 @@ test.for([0, 500])('OWED-1: overload fills no heap, with handlers of %i ms', LON
   expect(Object.keys(outcomes.counts)).toEqual(['answered', TIMEOUT]);
 });
 
+test('ANSWER-ROOM-1: slower handlers, whose answers do fill it, live on', LONG, async () => {
+  const { line, stores, outcomes } = await scene(100, 'sleep');
+  works.set('sleep', () => line.server.main.timers.sleep(1_000));
+  await line.run(12_000, overload((n) => new Outcomes().ask(stores[n % 100] as Store, LARGE)));
+  await line.run(12_000);
+  for (const store of stores) void outcomes.ask(store, 10);
+  await line.run(2_000);
+  expect(outcomes.counts).toEqual({ answered: 100 });
+});
+
 test('OWED-1: two busy messages keep within the limit together', LONG, async () => {
   const { line, stores, outcomes } = await scene(2);
   await line.run(12_000, overload((n) =>

@@ -9,9 +9,9 @@ export function isBytes(value: unknown): value is Uint8Array {
 }
 
 /** `detached` does not tell of a buffer that has shrunk. */
-function isAttached(bytes: Uint8Array): boolean {
+export function isAttached(array: Pick<Uint8Array, 'keys'>): boolean {
   try {
-    bytes.at(0);
+    array.keys();
     return true;
   } catch {
     return false;

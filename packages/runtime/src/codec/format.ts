@@ -24,12 +24,12 @@ export const EXTENSION: ExtensionTypes = Object.freeze({
 type TypedArrayType =
   | typeof Int8Array | typeof Uint8Array | typeof Uint8ClampedArray | typeof Int16Array
   | typeof Uint16Array | typeof Int32Array | typeof Uint32Array | typeof Float32Array
-  | typeof Float64Array | typeof BigInt64Array | typeof BigUint64Array;
+  | typeof Float64Array | typeof BigInt64Array | typeof BigUint64Array | typeof Float16Array;
 
 /** By the first byte of `EXTENSION.bytes`; the elements follow it, in the machine's byte order. */
 export const TYPED_ARRAYS: readonly TypedArrayType[] = Object.freeze([
   Int8Array, Uint8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array,
-  Float32Array, Float64Array, BigInt64Array, BigUint64Array,
+  Float32Array, Float64Array, BigInt64Array, BigUint64Array, Float16Array,
 ]);
 
 /** The same byte of what is no array: all bytes of a buffer follow. */
@@ -64,6 +64,15 @@ export class Tagged {
   constructor(code: number, payload: unknown) {
     this.code = code;
     this.payload = payload;
+  }
+}
+
+/** The elements of a Float16Array, which msgpackr does not know. */
+export class Halves {
+  readonly bytes: Uint8Array;
+
+  constructor({ buffer, byteOffset, byteLength }: ArrayBufferView) {
+    this.bytes = new Uint8Array(buffer, byteOffset, byteLength);
   }
 }
 

@@ -6,9 +6,10 @@
  * Invariants: (1) the value given is not changed; (2) what needs no change is passed on, not
  * copied; (3) depth counts the levels that the reader's check counts.
  */
+import { isAttached } from '../bytes.js';
 import type { CodecExtension } from '../contract.js';
 import { RuntimeError } from '../errors.js';
-import { Gap, PROTOTYPE_KEYS, TAG, Tagged, TYPED_ARRAYS } from './format.js';
+import { Gap, Halves, PROTOTYPE_KEYS, TAG, Tagged, TYPED_ARRAYS } from './format.js';
 import type { CodecOptions } from './options.js';
 
 /** Extensions of one codec, by the prototype of their class. */
@@ -19,6 +20,7 @@ const ARRAY_KINDS: ReadonlyMap<unknown, number> =
 /** From here on an array's length is written in 32 bits. */
 const GAP_BYTES_MIN = 65_536;
 const BYTE_ORDER_MARK = 0xfeff;
+const LOST_ARRAY = 'an array whose buffer was transferred or has shrunk';
 
 function unsupported(what: string): RuntimeError {
   return new RuntimeError('RUNTIME_CODEC_UNSUPPORTED', `${what} has no encoding`);
@@ -112,7 +114,7 @@ export class Lowering {
       return value;
     }
     const kind = ARRAY_KINDS.get(prototype);
-    if (kind !== undefined) return this.#typedArray(value as ArrayBufferView, kind);
+    if (kind !== undefined) return this.#typedArray(value as NodeJS.TypedArray, kind);
     if (prototype === DataView.prototype) {
       this.#take(4 + (value as ArrayBufferView).byteLength);
       return value;
@@ -120,9 +122,11 @@ export class Lowering {
     return this.#instance(value, prototype as object, depth);
   }
 
-  #typedArray(array: ArrayBufferView, kind: number): unknown {
+  #typedArray(array: NodeJS.TypedArray, kind: number): unknown {
+    if (array.length === 0 && !isAttached(array)) throw unsupported(LOST_ARRAY);
     this.#take(4 + array.byteLength);
-    if (this.#gaps === undefined || array.byteLength < GAP_BYTES_MIN) return array;
+    if (this.#gaps === undefined || array.byteLength < GAP_BYTES_MIN)
+      return array instanceof Float16Array ? new Halves(array) : array;
     const gap = new Gap(kind, array);
     this.#gaps.push(gap);
     return gap;
@@ -188,6 +192,6 @@ export class Lowering {
       type = Object.getPrototypeOf(type) as object | null;
     }
     const name: unknown = (prototype as { constructor?: { name?: unknown } }).constructor?.name;
-    throw unsupported(`an instance of ${typeof name === 'string' ? name : 'an unnamed class'}`);
+    throw unsupported(`an instance of ${(typeof name === 'string' && name) || 'an unnamed class'}`);
   }
 }

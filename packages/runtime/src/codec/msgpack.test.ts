@@ -64,6 +64,10 @@ const EQUAL_VALUES: readonly [string, unknown][] = [
     new Int32Array([-3]), new Uint32Array([3]), new Float32Array([0.5, Number.NaN]),
     new Float64Array([-0, 1e300]), new BigInt64Array([-4n]), new BigUint64Array([4n]),
   ]],
+  ['Float16Array', [
+    new Float16Array([-0, 0.5, Number.NaN]), new Float16Array([1, 2, 3]).subarray(1),
+    new Float16Array(), new Float16Array(40_000).fill(3), 'behind',
+  ]],
   ['a part of a typed array', new Float32Array([1, 2, 3, 4]).subarray(1, 3)],
   ['ArrayBuffer and DataView', [new ArrayBuffer(3), new DataView(new ArrayBuffer(8), 2, 3)]],
   ['an empty typed array', new Float64Array()],
@@ -175,6 +179,7 @@ describe('CODEC-2: what would not come back equal is refused', () => {
     ['a RegExp', /a/, 'an instance of RegExp has no encoding'],
     ['a Promise', Promise.resolve(), 'an instance of Promise has no encoding'],
     ['a derived Map', new (class Cache extends Map {})(), 'an instance of Cache has no encoding'],
+    ['a generator', (function* () {})(), 'an instance of an unnamed class has no encoding'],
     ['a key __proto__', JSON.parse('{"__proto__":1}'), 'the key __proto__ has no encoding'],
     ['a key constructor', { constructor: 1 }, 'the key constructor has no encoding'],
     ['a key prototype', { a: { prototype: 1 } }, 'the key prototype has no encoding'],
@@ -208,6 +213,13 @@ describe('limits', () => {
     structuredClone(array, { transfer: [array.buffer] });
     expect(() => codec.encode([array])).toThrow(coded('RUNTIME_CODEC_UNSUPPORTED'));
     expect(roundTrip([1])).toEqual([1]);
+  });
+
+  it.each([Uint8Array, Float16Array])('CODEC-2: an array whose buffer has shrunk', (Type) => {
+    const buffer = new ArrayBuffer(16, { maxByteLength: 16 });
+    const array = new Type(buffer, 0, 4);
+    buffer.resize(2);
+    expect(() => codec.encode(array)).toThrow('or has shrunk has no encoding');
   });
 
   it('RUNTIME_CODEC_LIMIT: a cycle is deeper than every limit', () => {

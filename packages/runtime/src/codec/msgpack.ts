@@ -1,16 +1,16 @@
 /**
  * The codec for untyped values, over msgpackr.
  *
- * msgpackr keeps extensions in tables of the module, shared by all of its instances. Two classes of
- * ours are registered there, once; which classes a codec carries is looked up in the codec that is
- * decoding, so no codec sees another's extensions.
+ * msgpackr keeps extensions in tables of the module, shared by all of its instances. Three classes
+ * of ours are registered there, once; which classes a codec carries is looked up in the codec that
+ * is decoding, so no codec sees another's extensions.
  */
 import { addExtension, Packr, RESET_BUFFER_MODE } from 'msgpackr';
 
 import type { Codec, CodecExtension, EncodedParts } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import { WireCheck } from './check.js';
-import { BUFFERS, EXTENSION, Gap, TAG, Tagged, TYPED_ARRAYS } from './format.js';
+import { BUFFERS, EXTENSION, Gap, Halves, TAG, Tagged, TYPED_ARRAYS } from './format.js';
 import { Lowering } from './lower.js';
 import { resolveCodecOptions } from './options.js';
 import type { CodecOptions } from './options.js';
@@ -82,22 +82,39 @@ function raiseArray(data: Uint8Array): unknown {
 }
 
 /** What msgpackr gives the writer of an extension, and its types leave out. */
-type Reserve = (bytes: number) => { readonly targetView: DataView; readonly position: number };
+type Reserve = (bytes: number) => Place;
 
-/** MessagePack's ext 32: this token, a length and a type. Then comes the array's kind. */
-const GAP_HEAD = Object.freeze({ token: 0xc9, bytes: 7 });
-
-function writeGap(gap: Gap, reserve: Reserve): void {
-  const { targetView, position } = reserve(GAP_HEAD.bytes);
-  targetView.setUint8(position, GAP_HEAD.token);
-  targetView.setUint32(position + 1, 1 + gap.bytes.length);
-  targetView.setUint8(position + 5, EXTENSION.bytes);
-  targetView.setUint8(position + 6, gap.kind);
-  gap.buffer = targetView.buffer;
-  gap.at = targetView.byteOffset + position + GAP_HEAD.bytes;
+interface Place {
+  readonly target: Uint8Array;
+  readonly targetView: DataView;
+  readonly position: number;
 }
 
-addExtension({ Class: Gap, type: EXTENSION.bytes, pack: writeGap as never, unpack: raiseArray });
+/** MessagePack's ext 32: this token, a length and a type. Then comes the array's kind. */
+const ARRAY_HEAD = Object.freeze({ token: 0xc9, bytes: 7 });
+
+function writeHead({ targetView, position }: Place, kind: number, bytes: number): void {
+  targetView.setUint8(position, ARRAY_HEAD.token);
+  targetView.setUint32(position + 1, 1 + bytes);
+  targetView.setUint8(position + 5, EXTENSION.bytes);
+  targetView.setUint8(position + 6, kind);
+}
+
+function writeGap(gap: Gap, reserve: Reserve): void {
+  const place = reserve(ARRAY_HEAD.bytes);
+  writeHead(place, gap.kind, gap.bytes.length);
+  gap.buffer = place.targetView.buffer;
+  gap.at = place.targetView.byteOffset + place.position + ARRAY_HEAD.bytes;
+}
+
+function writeHalves({ bytes }: Halves, reserve: Reserve): void {
+  const place = reserve(ARRAY_HEAD.bytes + bytes.length);
+  writeHead(place, TYPED_ARRAYS.indexOf(Float16Array), bytes.length);
+  place.target.set(bytes, place.position + ARRAY_HEAD.bytes);
+}
+
+for (const [Class, pack] of [[Gap, writeGap], [Halves, writeHalves]] as const)
+  addExtension({ Class, type: EXTENSION.bytes, pack: pack as never, unpack: raiseArray });
 
 class MsgpackCodec implements Codec {
   readonly #options: Required<CodecOptions>;

@@ -10,6 +10,7 @@ const floats = new Float32Array(20_000).fill(0.5).subarray(3);
 test.each([
   ['no large array', { small: bytes.subarray(0, 65_535) }, 1],
   ['an array alone', bytes.subarray(1, 65_537), 2],
+  ['a Float16Array', [new Float16Array(40_000).fill(3), new Float16Array(3)], 3],
   ['a Buffer', [Buffer.from(bytes), 1], 3],
   ['arrays in containers', { b: bytes, 1: new Map([[floats, new Set([bytes])]]), end: -0 }, 7],
   ['so much behind an array that the writer moves', [bytes, 'x'.repeat(2 ** 21)], 1],

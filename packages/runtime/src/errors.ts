@@ -42,11 +42,27 @@ export class RuntimeError extends Error {
   }
 }
 
-/** The text of whatever was thrown. Never throws itself. */
+/** Errors within errors that a text names, at most. */
+const INNER_MAX = 4;
+
+/**
+ * The text of whatever was thrown; of a SuppressedError, or an AggregateError without a message,
+ * that of the first errors within. Never throws itself.
+ */
 export function textOf(thrown: unknown): string {
   try {
-    return thrown instanceof Error ? thrown.message : String(thrown);
+    return textWithin(thrown, INNER_MAX);
   } catch {
     return 'something without a text was thrown';
   }
+}
+
+function textWithin(thrown: unknown, depthLeft: number): string {
+  if (!(thrown instanceof Error)) return String(thrown);
+  if (depthLeft === 0) return thrown.message;
+  const inner = (error: unknown): string => textWithin(error, depthLeft - 1);
+  if (thrown instanceof SuppressedError)
+    return `${inner(thrown.suppressed)}; then, at a disposal: ${inner(thrown.error)}`;
+  if (!(thrown instanceof AggregateError) || thrown.message !== '') return thrown.message;
+  return (thrown.errors as readonly unknown[]).slice(0, INNER_MAX).map(inner).join('; ');
 }

@@ -12,7 +12,7 @@ const OPTIONS = {
   swcrc: false,
   sourceMaps: true,
   jsc: { target: 'esnext', parser: { syntax: 'typescript' }, keepClassNames: true,
-    transform: { useDefineForClassFields: false } },
+    rewriteRelativeImportExtensions: true, transform: { useDefineForClassFields: false } },
   module: { type: 'nodenext' },
 };
 const EXCLUDED = /\.(test|bench|test-d)\.ts$|\.d\.ts$/;

@@ -11,8 +11,9 @@ import { startProcess } from './started.mjs';
 /** The watchdog says on a busy machine that a turn was long; that is no fault. */
 const LONG_TURN = /^ganglion: \S+ on worker \d+ has been in one turn for \d+ ms.*\n/gm;
 
-function run(example, ...args) {
-  const main = inRoot('examples', example, 'dist', 'main.js');
+const run = (example, ...args) => runFile(inRoot('examples', example, 'dist', 'main.js'), args);
+
+function runFile(main, args) {
   const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...args], {
     encoding: 'utf8', timeout: 60_000,
   });
@@ -21,6 +22,11 @@ function run(example, ...args) {
 
 test('examples/counter prints what the README says', () => {
   expect(run('counter')).toEqual({ status: 0, stdout: '2\n', said: '' });
+});
+
+test('and so it does from its sources, which Node and its threads run as they are', () => {
+  const main = inRoot('examples', 'counter', 'src', 'main.ts');
+  expect(runFile(main, [])).toEqual({ status: 0, stdout: '2\n', said: '' });
 });
 
 test('examples/buffers prints what the README says', () => {

@@ -260,6 +260,10 @@ class MainSystem implements ActorSystem {
     return this.#stopped;
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
   /** See testing/kill-worker.ts. */
   killWorker(worker: number): void {
     this.#post({ kind: 'killWorker', worker });

@@ -143,7 +143,10 @@ export interface ActorSystemOptions {
   readonly turnLimitMs?: number;
   /** Stack of each worker thread, in MiB. @default 4 */
   readonly stackMiB?: number;
-  /** JavaScript heap limit of each worker thread, in MiB. @default 4096 */
+  /**
+   * JavaScript heap limit of each worker thread, in MiB, unless the process has the flag
+   * `--max-old-space-size`. @default 4096
+   */
   readonly workerHeapMiB?: number;
   /**
    * What of that is for new objects at most. A worker that makes garbage comes to use all of it;
@@ -271,4 +274,6 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    * up to 3 s first, and 3 s more if it has got as far as to hand over a vote.
    */
   stop(): Promise<void>;
+  /** `stop`, for `await using`. A node stays a member of its cluster. */
+  [Symbol.asyncDispose](): Promise<void>;
 }

@@ -13,7 +13,7 @@
  * REGION-4: the buffer never grows; pages that nobody touches take no memory.
  * REGION-5: a region begins at a page, so that an alignment within it is one of the machine: it is
  * a WebAssembly memory. (A SharedArrayBuffer comes from malloc, and begins 16 bytes into a cache
- * line.) That takes 10 GiB of addresses; a process that may not have them gets the slower buffer.
+ * line.) That takes 8 GiB of addresses; a process that may not have them gets the slower buffer.
  */
 import type { ArenaMemory } from './contract.js';
 import { MemoryError } from './errors.js';

@@ -8,7 +8,7 @@ declare const WebAssembly: { readonly Memory: new (pages: { initial: number }) =
  * A function that lets threads that wait for the caller's CPU run first, and returns at once if
  * none does. Undefined where this Node has no WASI or does not permit it.
  * @param spare WASI wants a WebAssembly memory, which it does not touch here. If this is one, no
- *   other is made, which would reserve 10 GiB of addresses.
+ *   other is made, which would reserve 8 GiB of addresses.
  */
 export function nodeCpuYield(spare?: object): (() => void) | undefined {
   const { emitWarning } = process;

@@ -10,7 +10,7 @@ import type { ConnectionHandler, Transport } from '../contract.js';
 import { nodeCpuYield } from '../cpu-yield.js';
 import { Poller } from '../poller.js';
 
-/** One for the thread, since each reserves 10 GiB of addresses. */
+/** One for the thread, since each reserves 8 GiB of addresses. */
 let yieldCpu: (() => void) | undefined;
 
 /** See the file's header. */
@@ -46,7 +46,7 @@ export function polledBy(poller: Pick<Poller, 'wait' | 'found'>, transport: Tran
  * nobody else wants. This is for a process that does little else, as a member of a Raft group; the
  * threads of a node poll without it.
  *
- * The first call of a thread reserves 10 GiB of addresses, and no memory (`nodeCpuYield`). Where
+ * The first call of a thread reserves 8 GiB of addresses, and no memory (`nodeCpuYield`). Where
  * these or WASI cannot be had, the result is the given transport.
  */
 export function pollingTransport(transport: Transport): Transport {

@@ -21,7 +21,7 @@ it('the text of a failure within `using` is that of the body, and then of the di
   const text = 'cannot read; then, at a disposal: cannot close';
   assert.throws(() => {
     using opened = new DisposableStack();
-    opened.defer(() => assert.fail('cannot close'));
+    for (let n = 0; n < 9; n++) opened.defer(() => assert.fail('cannot close'));
     throw new Error('cannot read');
   }, (thrown) => textOf(thrown) === text);
 });
@@ -33,7 +33,7 @@ it('that of several errors names the first four, unless it has a message', () =>
 });
 
 it('that of an error within itself ends', () => {
-  const error = new AggregateError(['a']);
-  error.errors.push(error);
-  expect(textOf(error)).toBe('a; a; a; a; ');
+  const error = new SuppressedError(Object.create(null), undefined, 'again');
+  error.suppressed = error;
+  expect(textOf(error)).toBe('again; then, at a disposal: something without a text was thrown');
 });

@@ -42,27 +42,38 @@ export class RuntimeError extends Error {
   }
 }
 
-/** Errors within errors that a text names, at most. */
-const INNER_MAX = 4;
+/** Of the errors of an AggregateError, a text names so many. */
+const NAMED_MAX = 4;
+/** So many failed disposals are passed on the way to the first error. */
+const SUPPRESSED_MAX = 1_024;
 
 /**
- * The text of whatever was thrown; of a SuppressedError, or an AggregateError without a message,
- * that of the first errors within. Never throws itself.
+ * The text of whatever was thrown. Of a SuppressedError it is that of the first error and of one
+ * disposal; of an AggregateError without a message, that of its first errors. Never throws itself.
  */
 export function textOf(thrown: unknown): string {
   try {
-    return textWithin(thrown, INNER_MAX);
+    if (thrown instanceof SuppressedError)
+      return `${firstText(thrown)}; then, at a disposal: ${firstText(thrown.error)}`;
+    if (thrown instanceof AggregateError && thrown.message === '')
+      return (thrown.errors as readonly unknown[]).slice(0, NAMED_MAX).map(ownText).join('; ');
+  } catch {
+    // Its own text may still be had.
+  }
+  return ownText(thrown);
+}
+
+function firstText(last: unknown): string {
+  let error = last;
+  for (let n = 0; n < SUPPRESSED_MAX && error instanceof SuppressedError; n++)
+    error = error.suppressed;
+  return ownText(error);
+}
+
+function ownText(thrown: unknown): string {
+  try {
+    return thrown instanceof Error ? thrown.message : String(thrown);
   } catch {
     return 'something without a text was thrown';
   }
-}
-
-function textWithin(thrown: unknown, depthLeft: number): string {
-  if (!(thrown instanceof Error)) return String(thrown);
-  if (depthLeft === 0) return thrown.message;
-  const inner = (error: unknown): string => textWithin(error, depthLeft - 1);
-  if (thrown instanceof SuppressedError)
-    return `${inner(thrown.suppressed)}; then, at a disposal: ${inner(thrown.error)}`;
-  if (!(thrown instanceof AggregateError) || thrown.message !== '') return thrown.message;
-  return (thrown.errors as readonly unknown[]).slice(0, INNER_MAX).map(inner).join('; ');
 }

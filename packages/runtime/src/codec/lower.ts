@@ -6,7 +6,7 @@
  * Invariants: (1) the value given is not changed; (2) what needs no change is passed on, not
  * copied; (3) depth counts the levels that the reader's check counts.
  */
-import { isAttached } from '../bytes.js';
+import { isAttached, isBytes } from '../bytes.js';
 import type { CodecExtension } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import { Gap, Halves, PROTOTYPE_KEYS, TAG, Tagged, TYPED_ARRAYS } from './format.js';
@@ -24,6 +24,14 @@ const LOST_ARRAY = 'an array whose buffer was transferred or has shrunk';
 
 function unsupported(what: string): RuntimeError {
   return new RuntimeError('RUNTIME_CODEC_UNSUPPORTED', `${what} has no encoding`);
+}
+
+function bytesOfView(view: DataView): number {
+  try {
+    return view.byteLength;
+  } catch {
+    throw unsupported(LOST_ARRAY);
+  }
 }
 
 /** Lowers one value; used once. */
@@ -116,7 +124,7 @@ export class Lowering {
     const kind = ARRAY_KINDS.get(prototype);
     if (kind !== undefined) return this.#typedArray(value as NodeJS.TypedArray, kind);
     if (prototype === DataView.prototype) {
-      this.#take(4 + (value as ArrayBufferView).byteLength);
+      this.#take(4 + bytesOfView(value as DataView));
       return value;
     }
     return this.#instance(value, prototype as object, depth);
@@ -179,6 +187,7 @@ export class Lowering {
       return instance;
     }
     if (instance instanceof Uint8Array && Buffer.isBuffer(instance)) {
+      if (!isBytes(instance)) throw unsupported(LOST_ARRAY);
       const { buffer, byteOffset, byteLength } = instance;
       return this.#object(new Uint8Array(buffer, byteOffset, byteLength), depth);
     }

@@ -215,9 +215,14 @@ describe('limits', () => {
     expect(roundTrip([1])).toEqual([1]);
   });
 
-  it.each([Uint8Array, Float16Array])('CODEC-2: an array whose buffer has shrunk', (Type) => {
+  it.each<[string, (buffer: ArrayBuffer) => unknown]>([
+    ['Uint8Array', (buffer) => new Uint8Array(buffer, 0, 4)],
+    ['Float16Array', (buffer) => new Float16Array(buffer, 0, 4)],
+    ['Buffer', (buffer) => Buffer.from(buffer, 0, 4)],
+    ['DataView', (buffer) => new DataView(buffer, 0, 4)],
+  ])('CODEC-2: a %s whose buffer has shrunk', (_name, viewOf) => {
     const buffer = new ArrayBuffer(16, { maxByteLength: 16 });
-    const array = new Type(buffer, 0, 4);
+    const array = viewOf(buffer);
     buffer.resize(2);
     expect(() => codec.encode(array)).toThrow('or has shrunk has no encoding');
   });

@@ -253,7 +253,7 @@ struct SystemBlock {
   std::int32_t fenceMs;
   std::int32_t firstBehaviour;
   std::int32_t bulkKiB;
-  std::int32_t answersKiB;
+  std::int32_t answerGranules;
   std::uint8_t reserved[76];
 };
 static_assert(sizeof(SystemBlock) == 128);
@@ -269,7 +269,7 @@ static_assert(offsetof(SystemBlock, node) == 32);
 static_assert(offsetof(SystemBlock, fenceMs) == 36);
 static_assert(offsetof(SystemBlock, firstBehaviour) == 40);
 static_assert(offsetof(SystemBlock, bulkKiB) == 44);
-static_assert(offsetof(SystemBlock, answersKiB) == 48);
+static_assert(offsetof(SystemBlock, answerGranules) == 48);
 static_assert(offsetof(SystemBlock, reserved) == 52);
 
 struct ThreadBlock {

@@ -3,7 +3,7 @@ import { msgpackCodec } from '@ganglion/runtime';
 import { expect, test } from 'vitest';
 import type { ActorRef } from './contract/ref.js';
 import { fillHeap, near, settled, Total } from './fixtures/near-node.js';
-import { ThreadBlock } from './layouts.js';
+import { SystemBlock, ThreadBlock } from './layouts.js';
 import type { ActorRefObject } from './ref-object.js';
 import { FrameKind } from './remote/frame.js';
 import { failedOutcome } from './reply.js';
@@ -13,22 +13,25 @@ const HEAP_MIB = 64;
 const LINE = 6;
 /** Takes a whole segment. */
 const LARGE = 600_000;
-const SMALL = 1_000;
+/** Is copied by the control thread. */
+const SMALL = 15_000;
 const [FAILED, [NO_ROOM]] = failedOutcome('ACTORS_HEAP_EXHAUSTED', '');
 
 async function scene() {
-  const { link, system } = near({ heapMiB: HEAP_MIB });
+  const { link, system } = near({ heapMiB: HEAP_MIB, slots: 16_384 });
   const total = system.spawn(0, Total);
   await system.settle();
-  const { low } = total as ActorRef as ActorRefObject;
+  const own = total as ActorRef as ActorRefObject;
   let number = 0;
+  const receive = (length: number, low = own.low): void => link.receive(FrameKind.ask, {
+    low, high: 1 << 16, detail: LINE, fromLow: 5_000, number: number++,
+    payload: new Uint8Array(Uint32Array.of(length).buffer),
+  });
   /** One after the other; the link never looks full, as if all had been taken at once. */
   const ask = async (times: number, length: number): Promise<readonly string[]> => {
-    const payload = new Uint8Array(Uint32Array.of(length).buffer);
-    const asked = { low, high: 1 << 16, detail: LINE, fromLow: 5_000, payload };
     const outcomes: string[] = [];
     for (let n = 0; n < times; n++) {
-      link.receive(FrameKind.ask, { ...asked, number: number++ });
+      receive(length);
       await system.settle();
       const { detail, payload: answer } = link.last(FrameKind.reply);
       if (detail === FAILED) outcomes.push(answer[0] === NO_ROOM ? 'noRoom' : 'failed');
@@ -40,7 +43,17 @@ async function scene() {
     for (const sent of link.attachments.splice(0, count)) link.handler?.attachments.free(sent);
   };
   const freeSegments = (): number => HEAP_MIB - system.main.memory.blocks.ownedSegments();
-  return { system, total, ask, arrive, freeSegments };
+  const { mail, memory } = system.main;
+  const sleeping = mail.threadBlock + ThreadBlock.word.sleeping;
+  /** Whether the main thread is woken by that. */
+  const wakes = (action: () => void): boolean => {
+    mail.words[sleeping] = 1;
+    action();
+    return mail.words[sleeping] === 0;
+  };
+  const counted = () =>
+    mail.words[memory.region.plan.sections.system.word + SystemBlock.word.answerGranules];
+  return { system, total, receive, ask, arrive, freeSegments, wakes, counted };
 }
 
 test.for([SMALL, LARGE])('ANSWER-ROOM-1: no room for %i bytes fails the ask', async (length) => {
@@ -69,9 +82,9 @@ test('ANSWER-ROOM-2: large ones leave room, which small ones may use', async () 
   const outcomes = await ask(HEAP_MIB, LARGE);
   const taken = outcomes.indexOf('noRoom');
   expect(outcomes).toEqual(outcomes.map((_, at) => (at < taken ? 'whole' : 'noRoom')));
-  expect(taken).toBeGreaterThan(HEAP_MIB - 6);
+  expect(taken).toBeGreaterThan(HEAP_MIB - 7);
   system.workers[0]?.thread.heap.trim();
-  expect(freeSegments()).toBe(Math.floor(taken * LARGE / 2 ** 20 / 16));
+  expect(freeSegments()).toBe(Math.round(taken / 16));
   expect(await ask(1, SMALL)).toEqual(['whole']);
 });
 
@@ -85,13 +98,36 @@ test('ANSWER-ROOM-2: those that have arrived count no more', async () => {
 });
 
 test('ANSWER-ROOM-3: threads are woken for each eighth of the heap that arrives', async () => {
-  const { system: { main: { mail } }, ask, arrive } = await scene();
-  const sleeping = mail.threadBlock + ThreadBlock.word.sleeping;
+  const { ask, arrive, wakes } = await scene();
   await ask(50, LARGE);
-  const wakes = Array.from({ length: 50 }, () => {
-    mail.words[sleeping] = 1;
-    arrive(1);
-    return mail.words[sleeping] === 0;
-  });
-  expect(wakes.filter((isWoken) => isWoken)).toHaveLength(Math.floor(50 * LARGE / 2 ** 23));
+  const woken = Array.from({ length: 50 }, () => wakes(() => arrive(1)));
+  expect(woken.filter((isWoken) => isWoken)).toHaveLength(Math.floor(50 / (HEAP_MIB / 8)));
+});
+
+test('ANSWER-ROOM-3: and by an answer that finds no room, but by no other', async () => {
+  const { system, receive, wakes } = await scene();
+  const answer = (): boolean => {
+    receive(LARGE);
+    return wakes(() => system.step(0));
+  };
+  expect(answer()).toBe(false);
+  fillHeap(system);
+  expect(answer()).toBe(true);
+});
+
+test.for([
+  [LARGE, 4], [SMALL, 2],
+])('ANSWER-ROOM-4: answers of %i bytes leave %i MiB while none is taken', async (figures) => {
+  const [length = 0, spared] = figures;
+  const { system, receive, arrive, freeSegments, counted } = await scene();
+  const askable = () => (system.spawn(0, Total) as ActorRef as ActorRefObject).low;
+  const actors = Array.from({ length: length === LARGE ? 1 : 42 }, askable);
+  await system.settle();
+  for (const low of actors) for (let n = 0; n < 100; n++) receive(length, low);
+  while (system.step(0) > 0);
+  system.workers[0]?.thread.heap.trim();
+  expect(freeSegments()).toBe(spared);
+  await system.settle();
+  arrive(HEAP_MIB);
+  expect(counted()).toBe(0);
 });

@@ -1,57 +1,68 @@
 /**
- * The heap's room for answers to other nodes (decision 0079). A large one has its block until it
- * has arrived, and handlers may answer faster than a link carries. They cannot wait for room.
+ * The heap's room for answers to other nodes (decision 0079). Each has its block until the control
+ * thread has copied it, or until it has arrived. Handlers may answer faster than that, and cannot
+ * wait for room.
  *
  * ANSWER-ROOM-1: an answer that finds none fails its ask, and not its handler: else a node could
  *   crash the actors of another by asking too much.
- * ANSWER-ROOM-2: large ones leave free a sixteenth of what those on their way have, for all else
- *   that the node sends. So a heap that others have filled is theirs to the last block.
- * ANSWER-ROOM-3: a thread may sleep while its answers arrive, and would keep their room
- *   (SLEEPER-1). All are woken whenever those on their way fall by another eighth of the heap.
+ * ANSWER-ROOM-2: answers leave free a part of what their blocks have together, in whole segments,
+ *   for all else that the node sends. So a heap that others have filled is theirs to the last
+ *   block. Small ones leave less, and get through beside large ones.
+ * ANSWER-ROOM-3: a thread may sleep while its blocks are freed, and would keep their room
+ *   (SLEEPER-1). All are woken when an answer finds none, and for each eighth of the heap that
+ *   answers give back but the last.
+ * ANSWER-ROOM-4: who writes an answer counts it, for the control thread may be far behind. A worker
+ *   that dies just then leaves that one counted for good.
  */
-import { BLOCK_BYTES_MAX } from '@ganglion/memory';
+import { BLOCK_BYTES_MAX, BLOCK_BYTES_MIN } from '@ganglion/memory';
 import { SystemBlock } from './layouts.js';
+import { blockBytes } from './memory.js';
 import type { ActorThread } from './thread.js';
 
 /** From this size on a copy costs more than what an attachment brings with it. */
 export const ATTACHED_BYTES_MIN = 16_384;
-const SEGMENT_KIB = BLOCK_BYTES_MAX / 1_024;
-const SPARED_SHARE = 16;
-const WAKING_SHARE = 8;
+/** The count is in granules, the smallest blocks. */
+const SEGMENT_GRANULES = BLOCK_BYTES_MAX / BLOCK_BYTES_MIN;
+const SPARED_PART = Object.freeze({ large: 1 / 16, small: 1 / 32 });
+const WAKING_PART = 1 / 8;
 
 /**
  * Copies an answer into a new block; 0 if it gets none.
  * @throws ActorsError ACTORS_HEAP_EXHAUSTED for more than any block has
  */
 export function storeAnswer(thread: ActorThread, encoded: Uint8Array): number {
-  const { heap, memory, words } = thread;
+  const { heap, mail, memory } = thread;
   const { length } = encoded;
   if (length > BLOCK_BYTES_MAX) return heap.store(encoded);
   // First, for it takes in what has come back.
   const block = heap.tryAllocate(length);
-  if (block === 0) return 0;
-  const leavingKiB = length < ATTACHED_BYTES_MIN ? 0 : Atomics.load(words, leavingWord(thread));
-  if (memory.blocks.hasFreeSegments(Math.floor(leavingKiB / SEGMENT_KIB / SPARED_SHARE))) {
+  if (block !== 0 && memory.blocks.hasFreeSegments(sparedSegments(thread, length))) {
     heap.fill(block, encoded);
     return block;
   }
-  heap.free(block);
+  if (block !== 0) heap.free(block);
+  mail.notices.wakeAll();
   return 0;
 }
 
-/** An answer begins its way out of its block. */
-export function countLeaving(thread: ActorThread, answer: Uint8Array): void {
-  Atomics.add(thread.words, leavingWord(thread), answer.length >>> 10);
+/** An answer of so many bytes has a block, and goes to the control thread. */
+export function countAnswer(thread: ActorThread, bytes: number): void {
+  Atomics.add(thread.words, countWord(thread), blockBytes(bytes) / BLOCK_BYTES_MIN);
 }
 
-/** Its block has been freed. */
-export function countArrived(thread: ActorThread, answer: Uint8Array): void {
-  const kiB = answer.length >>> 10;
-  const before = Atomics.sub(thread.words, leavingWord(thread), kiB);
-  const step = thread.memory.sizes.heapMiB * SEGMENT_KIB / WAKING_SHARE;
-  if (before % step < kiB) thread.mail.notices.wakeAll();
+/** It has that block no more. */
+export function uncountAnswer(thread: ActorThread, bytes: number): void {
+  const granules = blockBytes(bytes) / BLOCK_BYTES_MIN;
+  const before = Atomics.sub(thread.words, countWord(thread), granules);
+  const step = thread.memory.sizes.heapMiB * SEGMENT_GRANULES * WAKING_PART;
+  if (before % step < granules) thread.mail.notices.wakeAll();
 }
 
-function leavingWord({ memory }: ActorThread): number {
-  return memory.region.plan.sections.system.word + SystemBlock.word.answersKiB;
+function sparedSegments(thread: ActorThread, bytes: number): number {
+  const part = bytes < ATTACHED_BYTES_MIN ? SPARED_PART.small : SPARED_PART.large;
+  return Math.round(part * Atomics.load(thread.words, countWord(thread)) / SEGMENT_GRANULES);
+}
+
+function countWord({ memory }: ActorThread): number {
+  return memory.region.plan.sections.system.word + SystemBlock.word.answerGranules;
 }

@@ -262,8 +262,8 @@ export const SystemBlock = struct(128, {
   firstBehaviour: 'i32',
   /** KiB of all attachments that have left or come, modulo 2^32 (bulk-traffic.ts). */
   bulkKiB: 'i32',
-  /** KiB of the answers that are on their way to other nodes out of the heap (answer-room.ts). */
-  answersKiB: 'i32',
+  /** What the blocks of answers to other nodes have of the heap (answer-room.ts). */
+  answerGranules: 'i32',
   reserved: ['u8', 76],
 });
 

@@ -215,6 +215,11 @@ function keptChunks(slots: number, threads: number): number {
   return Math.min(KEPT_CHUNKS_MAX, Math.max(1, share));
 }
 
+/** Of the block for a payload that no slot holds: blocks are cut by halves. */
+export function blockBytes(payloadBytes: number): number {
+  return 2 ** (32 - Math.clz32(payloadBytes - 1));
+}
+
 /** True if the heap will never have room for what it refused. */
 export function isOverLimit({ cause }: ActorsError): boolean {
   return cause instanceof MemoryError && cause.code === 'MEMORY_LIMIT';

@@ -11,7 +11,7 @@
  * A reply's slot carries its outcome in the header's `message` word, and the ask's ticket.
  */
 import { indexOfId } from './actor-id.js';
-import { storeAnswer } from './answer-room.js';
+import { countAnswer, storeAnswer } from './answer-room.js';
 import { addressOf } from './dead-letters.js';
 import { ActorsError } from './errors.js';
 import type { DeadLetterCause } from './contract/inspection.js';
@@ -183,19 +183,16 @@ function writeEncodedReply(
     dispatchReply(thread, at, flags, encoded.length);
     return;
   }
-  const block = given === 0 ? blockFor(thread, at, encoded) : given;
+  // The control thread's asks are other nodes'.
+  const isRemote = thread.words[at + ASK_THREAD] === CONTROL_THREAD;
+  const block = given || (isRemote ? storeAnswer(thread, encoded) : thread.heap.store(encoded));
   if (block === 0) {
     sendFailure(thread, at, 'ACTORS_HEAP_EXHAUSTED', NO_ROOM_TEXT);
     return;
   }
   nameBlock(thread, slot, block, encoded.length);
+  if (isRemote) countAnswer(thread, encoded.length);
   dispatchReply(thread, at, flags | IN_BLOCK, encoded.length);
-}
-
-/** The control thread's asks are other nodes' (ANSWER-ROOM-1). */
-function blockFor(thread: ActorThread, at: number, encoded: Uint8Array): number {
-  const isRemote = thread.words[at + ASK_THREAD] === CONTROL_THREAD;
-  return isRemote ? storeAnswer(thread, encoded) : thread.heap.store(encoded);
 }
 
 /**

@@ -1,10 +1,12 @@
 /** Asks of other nodes that actors here have got, and the way back of answers (INCOMING-2). */
+import { uncountAnswer } from '../answer-room.js';
 import { deadlineAt } from '../asking.js';
 import type { MessageShape, ResultShape } from '../behaviour-shape.js';
 import { textOf } from '../errors.js';
 import { MessageSlot } from '../layouts.js';
 import { failedOutcome, readOutcome } from '../reply.js';
 import type { ActorThread } from '../thread.js';
+import { blockIn, payloadBytes } from '../value-message.js';
 import type { Attachments } from './attachments.js';
 import { answerOf } from './border.js';
 import type { Border } from './border.js';
@@ -67,7 +69,9 @@ export class Answers {
     this.#questions.delete(ticket);
     thread.words[at + ASK_THREAD] = 0;
     if (question !== undefined) this.#reply(question, slot);
+    const bytesInBlock = blockIn(thread, slot) === 0 ? 0 : payloadBytes(thread, slot);
     thread.dropPayload(slot);
+    if (bytesInBlock > 0) uncountAnswer(thread, bytesInBlock);
     thread.mail.release(slot);
   }
 

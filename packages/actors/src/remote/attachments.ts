@@ -7,7 +7,7 @@
  * ATTACHMENT-2: what has come and must wait leaves the heap, but for some that are in at most an
  *   eighth of its segments. Else a message could wait for room that others have who wait for it.
  */
-import { ATTACHED_BYTES_MIN, countArrived, countLeaving } from '../answer-room.js';
+import { ATTACHED_BYTES_MIN, uncountAnswer } from '../answer-room.js';
 import { BulkTraffic } from '../bulk-traffic.js';
 import { SHAREABLE_BYTES_MIN } from '../memory.js';
 import type { ActorThread } from '../thread.js';
@@ -40,12 +40,10 @@ export class Attachments {
     return payload;
   }
 
-  /** The same for the slot of a reply, which is counted (ANSWER-ROOM-2). */
+  /** The same for the slot of a reply, which counts for as long as it has the block. */
   lendAnswer(slot: number): Uint8Array | undefined {
     const answer = this.lend(slot);
-    if (answer === undefined) return undefined;
-    this.#answers.add(answer);
-    countLeaving(this.#thread, answer);
+    if (answer !== undefined) this.#answers.add(answer);
     return answer;
   }
 
@@ -101,6 +99,6 @@ export class Attachments {
 
   #forget(attachment: Uint8Array): void {
     this.#blocks.delete(attachment);
-    if (this.#answers.delete(attachment)) countArrived(this.#thread, attachment);
+    if (this.#answers.delete(attachment)) uncountAnswer(this.#thread, attachment.length);
   }
 }

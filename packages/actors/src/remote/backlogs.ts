@@ -10,6 +10,7 @@
 import { BLOCK_BYTES_MAX } from '@ganglion/memory';
 import { indexOfId } from '../actor-id.js';
 import { waitingFor } from '../mail-account.js';
+import { blockBytes } from '../memory.js';
 import type { ActorThread } from '../thread.js';
 import { blockIn } from '../value-message.js';
 
@@ -90,9 +91,4 @@ export class Backlogs {
     for (const { bytes } of messages.splice(0, first)) backlog.bytes -= bytes;
     return backlog.bytes;
   }
-}
-
-/** Blocks are cut by halves. */
-function blockBytes(payloadBytes: number): number {
-  return 2 ** (32 - Math.clz32(payloadBytes - 1));
 }

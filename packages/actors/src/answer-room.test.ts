@@ -97,6 +97,14 @@ test('ANSWER-ROOM-2: those that have arrived count no more', async () => {
   expect(await ask(3, LARGE)).toEqual(['whole', 'whole', 'noRoom']);
 });
 
+test('ANSWER-ROOM-2: nor does one whose block goes to an asker on the same node', async () => {
+  const { system, counted } = await scene();
+  system.main.names.register('total', system.spawn(0, Total));
+  const looped = system.actorOn('near', 'total', Total);
+  const line = await settled(system, looped.ask.line({ length: LARGE }));
+  expect([line.length, counted()]).toEqual([LARGE, 0]);
+});
+
 test('ANSWER-ROOM-3: threads are woken for each eighth of the heap that arrives', async () => {
   const { ask, arrive, wakes } = await scene();
   await ask(50, LARGE);

@@ -111,6 +111,7 @@ add_library(core STATIC
   core/cuda/driver.cc
   core/cuda/graph.cc
   core/cuda/library.cc
+  core/cuda/nvml.cc
   core/cuda/peer.cc
   core/cuda/platform.cc
   core/cuda/status.cc

@@ -59,6 +59,7 @@ Napi::Object initialize(Napi::Env env, Napi::Object exports) {
       method("vulkanOpen", binding::vulkanOpen),
       method("cudaDevices", binding::cudaDevices),
       method("cudaOpen", binding::cudaOpen),
+      method("cudaUsage", binding::cudaUsage),
       method("rocmDevices", binding::rocmDevices),
       method("rocmOpen", binding::rocmOpen),
   };

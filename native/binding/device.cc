@@ -280,6 +280,7 @@ napi_value infoOf(napi_env env, const device::Info& info) {
   };
   napi_set_named_property(env, result, "name", text(env, info.name));
   napi_set_named_property(env, result, "driver", text(env, info.driver));
+  napi_set_named_property(env, result, "busId", text(env, info.busId));
   setNumber("memoryBytes", info.memoryBytes);
   setNumber("bufferBytes", info.bufferBytes);
   setNumber("buffers", info.buffers);

@@ -62,6 +62,7 @@ napi_value vulkanDevices(napi_env env, napi_callback_info info);
 napi_value vulkanOpen(napi_env env, napi_callback_info info);
 napi_value cudaDevices(napi_env env, napi_callback_info info);
 napi_value cudaOpen(napi_env env, napi_callback_info info);
+napi_value cudaUsage(napi_env env, napi_callback_info info);
 napi_value rocmDevices(napi_env env, napi_callback_info info);
 napi_value rocmOpen(napi_env env, napi_callback_info info);
 

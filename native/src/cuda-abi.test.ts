@@ -90,30 +90,24 @@ function errorFacts(): string[] {
     (status === '35' || status === '36' ? [] : [`CUDA_ERROR_${ERRORS[row]} == ${status}`]));
 }
 
-test.for([
-  { header: 'cudaTypedefs.h', platform: 'kCuda', prefix: 'cu' },
-  { header: 'hip/hip_runtime_api.h', platform: 'kRocm', prefix: 'hip' },
-])('symbols, arguments and constants agree with $header', (vendor, { skip }) => {
-  const include = `#include <${vendor.header}>`;
-  const probe = spawnSync('g++', [...FLAGS, '-M', '-'], { input: include });
-  skip(probe.status !== 0, `no g++, or no ${vendor.header} under CUDA_PATH or ROCM_PATH`);
-  const isCuda = vendor.prefix === 'cu';
-  const facts = [
-    ...functionFacts(vendor.prefix),
-    ...CONSTANTS.map(([ours, cuda, hip]) => `${ours} == ${isCuda ? cuda : hip}`),
-    ...(isCuda ? [...errorFacts(), ...TENSOR_CORE_FACTS] : []),
-  ];
+/** Why facts about this header cannot be checked here, if they cannot. */
+function absenceOf(header: string): string | undefined {
+  const probe = spawnSync('g++', [...FLAGS, '-M', '-'], { input: `#include <${header}>` });
+  return probe.status === 0 ? undefined : `no g++, or no ${header} under CUDA_PATH or ROCM_PATH`;
+}
+
+function expectFacts(header: string, platform: string, facts: readonly string[]): void {
   // As C, since the C++ part of HIP's header overloads functions.
   const input = `#include "testing/cuda/abi.h"
-    #include "cuda/api.h"
+    #include "cuda/nvml.h"
     #include "cuda/platform.cc"
     #include "cuda/tensor_map.h"
     #undef __cplusplus
     #define _Bool bool
-    ${include}
+    #include <${header}>
     using namespace ganglion::cuda;
     int main() {
-      const auto& attributes = ${vendor.platform}.attributes;
+      const auto& attributes = ${platform}.attributes;
       ${facts.map((fact) => `if (!(${fact})) std::puts(${JSON.stringify(fact)});`).join('\n')}
     }`;
   const folder = mkdtempSync(join(tmpdir(), 'abi-'));
@@ -123,4 +117,30 @@ test.for([
   expect(built.stderr).toBe('');
   const { status, stdout: untrue } = spawnSync(program, { encoding: 'utf8' });
   expect({ status, untrue }).toEqual({ status: 0, untrue: '' });
+}
+
+test.for([
+  { header: 'cudaTypedefs.h', platform: 'kCuda', prefix: 'cu' },
+  { header: 'hip/hip_runtime_api.h', platform: 'kRocm', prefix: 'hip' },
+])('symbols, arguments and constants agree with $header', (vendor, { skip }) => {
+  const absence = absenceOf(vendor.header);
+  skip(absence !== undefined, absence);
+  const isCuda = vendor.prefix === 'cu';
+  expectFacts(vendor.header, vendor.platform, [
+    ...functionFacts(vendor.prefix),
+    ...CONSTANTS.map(([ours, cuda, hip]) => `${ours} == ${isCuda ? cuda : hip}`),
+    ...(isCuda ? [...errorFacts(), ...TENSOR_CORE_FACTS] : []),
+  ]);
+});
+
+test('the functions of NVML agree with nvml.h', ({ skip }) => {
+  const absence = absenceOf('nvml.h');
+  skip(absence !== undefined, absence);
+  const found = matchesIn('nvml.cc', /find\(nvml\.(\w+), "(\w+)"/g);
+  expect(found).toHaveLength(3);
+  expectFacts('nvml.h', 'kCuda', [
+    ...found.map(([, member, name]) => `agree(decltype(Nvml::${member}){}, decltype(&${name}){})`),
+    'offsetof(Utilization, kernelsPercent) == offsetof(nvmlUtilization_t, gpu)',
+    'kSuccess == NVML_SUCCESS',
+  ]);
 });

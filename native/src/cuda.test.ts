@@ -66,6 +66,7 @@ describe.each([
       name: 'fake GPU 0', driver: title, memoryBytes: 2 ** 31, bufferBytes: 2 ** 31, buffers: 128,
       workgroupSize: 1_024, workgroupBytes: platform === 'cuda' ? 49_152 : 65_536, groups: 65_535,
       vectorWidth: 1, subgroupSize: 1, sharesMemory: false, features: [architecture],
+      busId: '0000:FA:00.0',
     });
     expect(second?.name).toBe('fake GPU 1');
   });

@@ -9,6 +9,8 @@
 export interface DeviceInfo {
   readonly name: string;
   readonly driver: string;
+  /** PCI address of a GPU of CUDA or ROCm, such as 0000:3b:00.0; else empty. */
+  readonly busId: string;
   readonly memoryBytes: number;
   /** Of one buffer. */
   readonly bufferBytes: number;
@@ -117,9 +119,17 @@ export interface OpenDevice extends DeviceChannels {
   close(): void;
 }
 
+/**
+ * For each of `devices()`, the share of time from 0 to 1 in which any process has lately kept it
+ * busy; `undefined` where the system does not say. The calling thread does not wait for the driver.
+ */
+export type ReadUsage = () => Promise<readonly (number | undefined)[]>;
+
 export interface DeviceDriver {
   /** None where the driver's library is not installed. */
   devices(): readonly DeviceInfo[];
   /** @throws RangeError NATIVE_OUT_OF_RANGE for an index without a device. */
   open(index: number): OpenDevice;
+  /** Of CUDA and ROCm. */
+  readonly readUsage?: ReadUsage;
 }

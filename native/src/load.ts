@@ -28,6 +28,7 @@ export interface Addon {
   vulkanOpen(library: string, validates: number, index: number): OpenDevice;
   cudaDevices(folder: string, hasCode: number): DeviceInfo[];
   cudaOpen(folder: string, index: number, hasCode: number): OpenDevice;
+  cudaUsage(folder: string, busId: string): Promise<number | undefined>;
   rocmDevices(folder: string, hasCode: number): DeviceInfo[];
   rocmOpen(folder: string, index: number, hasCode: number): OpenDevice;
 }

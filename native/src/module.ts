@@ -3,6 +3,7 @@ import { isMainThread } from 'node:worker_threads';
 
 import type { DeviceDriver } from './device.js';
 import { NativeError } from './errors.js';
+import { amdgpuUsage, usageReader } from './gpu-usage.js';
 import type { Addon } from './load.js';
 import { loadAddon } from './load.js';
 import { precompiledBuild, precompiledFolder } from './precompiled.js';
@@ -169,8 +170,12 @@ function gpuOf(platform: 'cuda' | 'rocm', addon: Addon, environment: Environment
   const folder = environment[platform === 'cuda' ? CUDA_VARIABLE : ROCM_VARIABLE] ?? '';
   const code = precompiledFolder(environment[KERNELS_VARIABLE] ?? '', platform);
   const hasCode = Number(code !== undefined);
+  const devices: DeviceDriver['devices'] = () => addon[`${platform}Devices`](folder, hasCode);
+  const usageOf =
+    platform === 'cuda' ? (busId: string) => addon.cudaUsage(folder, busId) : amdgpuUsage;
   return Object.freeze({
-    devices: () => addon[`${platform}Devices`](folder, hasCode),
+    devices,
+    readUsage: usageReader(devices, usageOf),
     open: (index: number) => {
       const device = addon[`${platform}Open`](folder, index, hasCode);
       // The addon knows its devices by their identity, so this one is not wrapped.

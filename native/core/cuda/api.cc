@@ -11,6 +11,7 @@ void findCuda(Api& api, Finder& find) {
   find(api.getDeviceCount, "cuDeviceGetCount");
   find(api.getDevice, "cuDeviceGet");
   find(api.getName, "cuDeviceGetName");
+  find(api.getBusId, "cuDeviceGetPCIBusId");
   find(api.getTotalMemory, "cuDeviceTotalMem_v2");
   find(api.getAttribute, "cuDeviceGetAttribute");
   find(api.createContext, "cuCtxCreate_v2");
@@ -58,6 +59,7 @@ void findHip(Api& api, Finder& find) {
   find(api.getDeviceCount, "hipGetDeviceCount");
   find(api.getDevice, "hipDeviceGet");
   find(api.getName, "hipDeviceGetName");
+  find(api.getBusId, "hipDeviceGetPCIBusId");
   find(api.getTotalMemory, "hipDeviceTotalMem");
   find(api.getAttribute, "hipDeviceGetAttribute");
   find.optional(api.getProperties, "hipGetDevicePropertiesR0600");

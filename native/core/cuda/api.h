@@ -58,6 +58,7 @@ struct Api {
   Status (*getDeviceCount)(int32_t* count);
   Status (*getDevice)(DeviceId*, int32_t index);
   Status (*getName)(char* name, int32_t room, DeviceId);
+  Status (*getBusId)(char* busId, int32_t room, DeviceId);
   Status (*getTotalMemory)(size_t* bytes, DeviceId);
   Status (*getAttribute)(int32_t* value, int32_t attribute, DeviceId);
   // Of HIP alone; structures of two versions.

@@ -49,6 +49,7 @@ class Driver {
     api_->getTotalMemory(&bytes, device);
     info.name = nameOf(device);
     info.driver = versionOf(platform_, version_);
+    info.busId = busIdOf(device);
     info.memoryBytes = bytes;
     info.bufferBytes = std::min<uint64_t>(bytes, kMaxBufferBytes) / 4 * 4;
     info.buffers = kMaxBuffers;
@@ -99,6 +100,12 @@ class Driver {
     char name[256] = {};
     api_->getName(name, sizeof name - 1, device);
     return name;
+  }
+
+  std::string busIdOf(DeviceId device) const {
+    char busId[32] = {};
+    api_->getBusId(busId, sizeof busId - 1, device);
+    return busId;
   }
 
   uint32_t attributeOf(DeviceId device, int32_t attribute) const {

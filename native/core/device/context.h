@@ -17,10 +17,12 @@
 
 namespace ganglion::device {
 
-// The shape of `NativeDeviceInfo` of @ganglion/gpu.
+// The shape of `DeviceInfo` of src/device.ts.
 struct Info {
   std::string name;
   std::string driver;
+  // PCI address, such as 0000:3b:00.0; "" where the driver is not asked or does not say.
+  std::string busId;
   uint64_t memoryBytes = 0;
   uint64_t bufferBytes = 0;
   uint32_t buffers = 0;

@@ -10,7 +10,7 @@ export { cpuDefaults, resolveCpuOptions } from './cpu/options.js';
 export type { CpuOptions, ResolvedCpuOptions } from './cpu/options.js';
 export { canRunWasm } from './cpu/wasm-kernels.js';
 export { cuda, rocm } from './device/cuda.js';
-export { gpusOf } from './device/discovery.js';
+export { gpusOf, gpuUsageOf } from './device/discovery.js';
 export type { DriverOptions } from './device/driver-options.js';
 export { metal } from './device/metal.js';
 export { opencl } from './device/opencl.js';

@@ -128,6 +128,11 @@ FUNCTION(cuDeviceGetName, hipDeviceGetName)(char* name, int room, int device) {
   return 0;
 }
 
+FUNCTION(cuDeviceGetPCIBusId, hipDeviceGetPCIBusId)(char* busId, int room, int device) {
+  std::snprintf(busId, room, "0000:%02X:00.0", kFirstBus + device);
+  return 0;
+}
+
 FUNCTION(cuDeviceTotalMem_v2, hipDeviceTotalMem)(size_t* bytes, int) {
   *bytes = kMemoryBytes;
   return 0;

@@ -13,6 +13,9 @@
 
 namespace fake {
 
+// The PCI bus of device 0; the others follow.
+inline constexpr unsigned kFirstBus = 0xfa;
+
 inline int32_t setting(const std::string& name, int32_t otherwise) {
   const char* const words = std::getenv("GANGLION_FAKE_CUDA");
   if (words == nullptr) return otherwise;

@@ -14,12 +14,12 @@ export interface GpusOptions {
   readonly native?: string;
 }
 
-/** All devices of these backends. Their drivers do not say how busy they are. */
+/** All devices of these backends. Those of `cuda` and `rocm` also say how busy they are. */
 export const gpus: PartFactory<'gpu', GpusOptions> =
   nodePart('gpu', import.meta.url, 'gpus', async (options, { root }) => {
     requireKnown('gpus', options, ['backends', 'native']);
     // Here, so that a node without devices imports no backend.
-    const { gpusOf } = await import('@ganglion/gpu');
+    const { gpusOf, gpuUsageOf } = await import('@ganglion/gpu');
     const { DEFAULT_NATIVE, DRIVERS } = await import('../drivers.js');
     const known = Object.keys(DRIVERS).filter((name) => name !== 'metal');
     const { backends } = options;
@@ -28,13 +28,14 @@ export const gpus: PartFactory<'gpu', GpusOptions> =
     const found = await Promise.all(options.backends.map(async (name) => {
       try {
         const module = resolveModule(options.native ?? DEFAULT_NATIVE, root);
-        const devices = gpusOf({ [name]: await loadDriver(module, name) });
-        if (devices.length === 0) throw new RangeError('its driver finds none');
-        return devices;
+        const driver = await loadDriver(module, name);
+        if (driver.devices().length === 0) throw new RangeError('its driver finds none');
+        return [name, driver] as const;
       } catch (cause) {
         const message = `the node has no device of ${name}: ${textOf(cause)}`;
         throw new AppError('APP_DEVICE_UNAVAILABLE', message, { cause });
       }
     }));
-    return { gpus: found.flat() };
+    const drivers = Object.fromEntries(found);
+    return { gpus: gpusOf(drivers), readUsage: gpuUsageOf(drivers) };
   });

@@ -12,7 +12,11 @@ const NODE = { id: 'a', cluster: 'c', folder: 'f', root: 'file:///r/', listen: '
 const CONTEXT = { root: NODE.root, listen: NODE.listen, publicAddress: NODE.listen } as PartContext;
 const tls = { certificateFile: 'c', keyFile: 'k', authorityFile: 'a' };
 const native = `data:text/javascript,${encodeURIComponent(`export const native = () => ({
-  cuda: { open() {}, devices: () => [{ name: 'one', driver: '1', memoryBytes: 8 }] },
+  cuda: {
+    open() {},
+    devices: () => [{ name: 'one', driver: '1', memoryBytes: 8 }],
+    readUsage: async () => [0.5],
+  },
   rocm: { open() {}, devices: () => [] },
 })`)}`;
 
@@ -32,9 +36,10 @@ it('discovery by name gives addresses with the scheme of the node', async () => 
   expect(await discovery.find()).toEqual(['tcp://127.0.0.1:7']);
 });
 
-it('devices are those that the drivers find', async () => {
-  expect(await makePart(gpus({ backends: ['cuda'], native }), CONTEXT))
-    .toEqual({ gpus: [{ backend: 'cuda', name: 'one', driver: '1', memoryBytes: 8 }] });
+it('devices are those that the drivers find, as busy as they say', async () => {
+  const made = await makePart(gpus({ backends: ['cuda'], native }), CONTEXT);
+  expect(made.gpus).toEqual([{ backend: 'cuda', name: 'one', driver: '1', memoryBytes: 8 }]);
+  expect(await made.readUsage?.()).toEqual([0.5]);
 });
 
 it.each<[string | RegExp, NodePart<keyof PartProducts>]>([

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { NativeDeviceInfo, NativeDriver } from '../contract/device.js';
-import { gpusOf } from './discovery.js';
+import { gpusOf, gpuUsageOf } from './discovery.js';
 
 function infoOf(name: string): NativeDeviceInfo {
   return {
@@ -25,4 +25,10 @@ it('lists the devices of every driver, with the backend that runs them', () => {
     { backend: 'opencl', name: 'b', memoryBytes: 64, driver: 'b 1.2' },
     { backend: 'metal', name: 'a', memoryBytes: 64, driver: 'a 1.2' },
   ]);
+});
+
+it('reads how busy they are in that order, without a figure where a driver has none', async () => {
+  const cuda = { ...driverOf('a', 'b'), readUsage: () => Promise.resolve([0.5, 1]) };
+  const read = gpuUsageOf({ opencl: driverOf('a', 'b'), cuda, metal: driverOf('a') });
+  expect(await read()).toEqual([undefined, undefined, 0.5, 1, undefined]);
 });

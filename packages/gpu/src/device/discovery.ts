@@ -1,4 +1,4 @@
-import type { GpuInfo } from '@ganglion/distribution/contract';
+import type { GpuInfo, NodeLoad } from '@ganglion/distribution/contract';
 import type { NativeDriver } from '../contract/device.js';
 
 /**
@@ -9,4 +9,15 @@ export function gpusOf(drivers: Readonly<Record<string, NativeDriver>>): readonl
   return Object.entries(drivers).flatMap(([backend, driver]) =>
     driver.devices().map(({ name, driver: version, memoryBytes }) =>
       ({ backend, name, memoryBytes, driver: version })));
+}
+
+/** Reads how busy those of `gpusOf` are, in their order: `readGpuUsage` of a node's load probe. */
+export function gpuUsageOf(
+  drivers: Readonly<Record<string, NativeDriver>>,
+): () => Promise<NodeLoad['gpuUsage']> {
+  const readers = Object.values(drivers).map((driver) => {
+    const unknown = driver.devices().map(() => undefined);
+    return driver.readUsage ?? (() => Promise.resolve(unknown));
+  });
+  return async () => (await Promise.all(readers.map((read) => read()))).flat();
 }

@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -96,7 +96,8 @@ function absenceOf(header: string): string | undefined {
   return probe.status === 0 ? undefined : `no g++, or no ${header} under CUDA_PATH or ROCM_PATH`;
 }
 
-function expectFacts(header: string, platform: string, facts: readonly string[]): void {
+/** What the compiler says, and else a line for each fact that does not hold. */
+function objectionsTo(header: string, platform: string, facts: readonly string[]): string {
   // As C, since the C++ part of HIP's header overloads functions.
   const input = `#include "testing/cuda/abi.h"
     #include "cuda/nvml.h"
@@ -114,9 +115,7 @@ function expectFacts(header: string, platform: string, facts: readonly string[])
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const program = join(folder, 'facts');
   const built = spawnSync('g++', [...FLAGS, '-', '-o', program], { input, encoding: 'utf8' });
-  expect(built.stderr).toBe('');
-  const { status, stdout: untrue } = spawnSync(program, { encoding: 'utf8' });
-  expect({ status, untrue }).toEqual({ status: 0, untrue: '' });
+  return built.stderr || execFileSync(program, { encoding: 'utf8' });
 }
 
 test.for([
@@ -126,11 +125,11 @@ test.for([
   const absence = absenceOf(vendor.header);
   skip(absence !== undefined, absence);
   const isCuda = vendor.prefix === 'cu';
-  expectFacts(vendor.header, vendor.platform, [
+  expect(objectionsTo(vendor.header, vendor.platform, [
     ...functionFacts(vendor.prefix),
     ...CONSTANTS.map(([ours, cuda, hip]) => `${ours} == ${isCuda ? cuda : hip}`),
     ...(isCuda ? [...errorFacts(), ...TENSOR_CORE_FACTS] : []),
-  ]);
+  ])).toBe('');
 });
 
 test('the functions of NVML agree with nvml.h', ({ skip }) => {
@@ -138,9 +137,9 @@ test('the functions of NVML agree with nvml.h', ({ skip }) => {
   skip(absence !== undefined, absence);
   const found = matchesIn('nvml.cc', /find\(nvml\.(\w+), "(\w+)"/g);
   expect(found).toHaveLength(3);
-  expectFacts('nvml.h', 'kCuda', [
+  expect(objectionsTo('nvml.h', 'kCuda', [
     ...found.map(([, member, name]) => `agree(decltype(Nvml::${member}){}, decltype(&${name}){})`),
     'offsetof(Utilization, kernelsPercent) == offsetof(nvmlUtilization_t, gpu)',
     'kSuccess == NVML_SUCCESS',
-  ]);
+  ])).toBe('');
 });

@@ -1,4 +1,12 @@
-/** Asks of other nodes that actors here have got, and the way back of answers (INCOMING-2). */
+/**
+ * Asks of other nodes that actors here have got, and the way back of answers (INCOMING-2).
+ *
+ * ANSWERS-1 (ACTORS-T1): a step sends a PART of the answers that were taken from the inbox, so that
+ *   heartbeats go on in a burst.
+ * ANSWERS-2: mail and ends wait for the rest, which they would overtake. Then they have their turn
+ *   before more answers are taken.
+ */
+import assert from 'node:assert/strict';
 import { uncountAnswer } from '../answer-room.js';
 import { deadlineAt } from '../asking.js';
 import type { MessageShape, ResultShape } from '../behaviour-shape.js';
@@ -16,6 +24,8 @@ import type { Peer } from './peer.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const { askThread: ASK_THREAD, askTicket: ASK_TICKET, replySlot: REPLY_SLOT } = MessageSlot.plain;
+/** Some milliseconds, if all are copied. */
+export const PART = Object.freeze({ answers: 1_024, bytes: 4 * 2 ** 20 });
 
 /** An ask that an actor here has not answered. */
 interface Question {
@@ -34,6 +44,8 @@ export class Answers {
   /** By ticket. */
   readonly #questions = new Map<number, Question>();
   #ticket = 0;
+  /** The first slot of those that were taken from the inbox and not sent, or 0. */
+  #taken = 0;
 
   constructor(thread: ActorThread, border: Border, attachments: Attachments) {
     this.#thread = thread;
@@ -75,13 +87,31 @@ export class Answers {
     thread.mail.release(slot);
   }
 
-  /** The same for all that were taken from the inbox. */
-  sendAll(first: number): void {
-    for (let slot = first; slot !== 0;) {
-      const next = this.#thread.mail.nextSlot(slot);
+  /** True while some were taken and not sent. */
+  get waits(): boolean {
+    return this.#taken !== 0;
+  }
+
+  /** Takes those of the inbox. None waits. */
+  take(): void {
+    assert.ok(!this.waits, 'answers are taken before the last ones have left');
+    this.#taken = this.#thread.mail.takeInbox();
+  }
+
+  /** See ANSWERS-1. */
+  sendPart(): void {
+    let bytes = 0;
+    for (let left = PART.answers; left > 0 && bytes < PART.bytes && this.waits; left--) {
+      const slot = this.#taken;
+      this.#taken = this.#thread.mail.nextSlot(slot);
+      bytes += payloadBytes(this.#thread, slot);
       this.send(slot);
-      slot = next;
     }
+  }
+
+  /** Sends all that were taken, however many: before what cannot wait for them. */
+  sendRest(): void {
+    while (this.waits) this.sendPart();
   }
 
   /** A node is gone (INCOMING-4). */

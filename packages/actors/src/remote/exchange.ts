@@ -198,19 +198,26 @@ export class Exchange {
     for (const parcel of this.#peers.takeLooped()) this.#receive(this.#peers.self.id, parcel);
     this.#losses.step();
     this.#reception.step();
-    if (this.#ready.thinOutLinks('answers')) this.#answer();
+    const { answers } = this.#incoming;
+    if (!answers.waits && this.#ready.thinOutLinks('answers')) this.#takeAnswers();
+    answers.sendPart();
     this.#stalls.retry(this.#incoming);
     const shipping = { ship: () => this.#ship(), hasMail: () => mail.notices.hasReady };
-    shipCorked(shipping, this.#parts.poller);
+    if (!answers.waits) shipCorked(shipping, this.#parts.poller); // ANSWERS-2
     this.#peers.flush();
     this.#parts.seat.flush?.();
     this.#looks.done(this.#waits());
   }
 
-  #answer(): void {
-    const answers = this.#thread.mail.takeInbox();
-    if (answers !== 0) this.#ready.tellLinks();
-    this.#incoming.answers.sendAll(answers);
+  #takeAnswers(): void {
+    this.#incoming.answers.take();
+    if (this.#incoming.answers.waits) this.#ready.tellLinks();
+  }
+
+  #answerAll(): void {
+    this.#incoming.answers.sendRest();
+    this.#takeAnswers();
+    this.#incoming.answers.sendRest();
   }
 
   #ship(): boolean {
@@ -229,25 +236,27 @@ export class Exchange {
     const { isLooped } = this.#peers;
     if (isLooped || this.#looks.isDue || this.#thread.mail.runQueue.size > 0) return true;
     if (this.#ready.waits || this.#losses.waits || this.#reception.isBusy) return true;
+    if (this.#incoming.answers.waits) return true;
     return (this.#incoming.waits && this.#stalls.isShort) || this.#outgoing.held.isDue;
   }
 
   /** A supervisor here starts an actor no more. */
   released(id: IdWords): void {
+    this.#incoming.answers.sendRest();
     this.#watches.released(id);
     this.clusterActors.once.ended(id);
   }
 
   /** A worker died while it answered an ask of another node (DOUBT-3). */
   settleInDoubt(reply: ReplyInDoubt): void {
-    this.#answer();
+    this.#answerAll();
     this.step();
     if (isUnsent(this.#thread, reply)) this.#incoming.answers.send(reply.slot);
   }
 
   /** A worker died while it sent to a stand-in (WORKERS-2). False if the doubt stays. */
   lookAfter(doubt: Doubt): boolean {
-    this.#answer();
+    this.#answerAll();
     this.step();
     // An ask that was sent on is in its mailbox no more, and not lost.
     const isSent = this.#outgoing.asks.has(doubt.slot);
@@ -258,6 +267,7 @@ export class Exchange {
 
   /** So that the successor of a worker finds all its key places (LEFT-1). */
   catchUp(): void {
+    this.#incoming.answers.sendRest();
     this.#ready.catchUp();
     this.#looks.request();
   }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
-import { far, near, Total } from '../fixtures/near-node.js';
+import { far, near, stepControl, Total } from '../fixtures/near-node.js';
 import type { Near } from '../fixtures/near-node.js';
 import { reply, u32 } from '../kinds.js';
 import { FrameKind } from './frame.js';
@@ -48,12 +48,6 @@ async function scene() {
     system.step(0);
   };
   return { ...here, linker, own, askFromFar };
-}
-
-/** The kinds of the frames that one step of the control thread sends. */
-function stepControl({ system, link }: Near): readonly number[] {
-  system.ends.find((end) => end.hasWork && !system.workers.some((one) => one === end))?.step();
-  return link.sent.splice(0).map(({ kind }) => kind);
 }
 
 const stepsOf = (here: Near): readonly (readonly number[])[] =>

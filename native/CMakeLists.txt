@@ -109,6 +109,7 @@ add_library(core STATIC
   core/cuda/compiler.cc
   core/cuda/context.cc
   core/cuda/driver.cc
+  core/cuda/gauge.cc
   core/cuda/graph.cc
   core/cuda/library.cc
   core/cuda/nvml.cc
@@ -161,6 +162,8 @@ else()
   target_compile_definitions(ganglion_native PRIVATE NAPI_VERSION=8)
   target_link_libraries(ganglion_native PRIVATE core ${CMAKE_JS_LIB})
   target_precompile_headers(ganglion_native PRIVATE ${headers})
+  # GAUGE-1: Node unloads an addon with the last worker that has it, and a reading may go on.
+  target_link_options(ganglion_native PRIVATE $<$<PLATFORM_ID:Linux>:LINKER:-z,nodelete>)
   # Not part of the package.
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/core/testing AND CMAKE_SYSTEM_NAME STREQUAL Linux)
     include(core/testing/cuda/fakes.cmake)

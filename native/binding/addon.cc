@@ -62,6 +62,7 @@ Napi::Object initialize(Napi::Env env, Napi::Object exports) {
       method("cudaUsage", binding::cudaUsage),
       method("rocmDevices", binding::rocmDevices),
       method("rocmOpen", binding::rocmOpen),
+      method("rocmUsage", binding::rocmUsage),
   };
   napi_define_properties(env, exports, std::size(properties), properties);
   exports.Set("formatVersion", Napi::Number::New(env, ganglion::cpu::kVersion));

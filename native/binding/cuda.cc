@@ -23,39 +23,13 @@ napi_value open(const Arguments& arguments) {
                   cuda::open(kPlatform, arguments.text(0), arguments.whole(1), hasCode));
 }
 
-// A question to NVML, which a thread of libuv waits for.
-struct Reading {
-  const std::string folder, busId;
-  std::optional<double> share{};
-  napi_deferred deferred = nullptr;
-  napi_async_work work = nullptr;
-
-  static void take(napi_env, void* data) {
-    Reading& reading = *static_cast<Reading*>(data);
-    reading.share = cuda::usageOf(reading.folder, reading.busId);
-  }
-
-  static void settle(napi_env env, napi_status, void* data) {
-    const std::unique_ptr<Reading> reading(static_cast<Reading*>(data));
-    napi_value share = nullptr;
-    if (reading->share) napi_create_double(env, *reading->share, &share);
-    else napi_get_undefined(env, &share);
-    napi_resolve_deferred(env, reading->deferred, share);
-    napi_delete_async_work(env, reading->work);
-  }
-};
-
-napi_value readUsage(const Arguments& arguments) {
-  const napi_env env = arguments.env;
-  std::unique_ptr<Reading> reading(new Reading{arguments.text(0), arguments.text(1)});
-  napi_value promise = nullptr;
-  const bool isQueued =
-      napi_create_promise(env, &reading->deferred, &promise) == napi_ok &&
-      napi_create_async_work(env, nullptr, arguments.object(1), Reading::take, Reading::settle,
-                             reading.get(), &reading->work) == napi_ok &&
-      napi_queue_async_work(env, reading->work) == napi_ok;
-  if (isQueued) reading.release();  // else the thread is being terminated
-  return promise;
+// Of the folder that the sensor takes, and a PCI address.
+template <cuda::Sensor kSensor>
+napi_value lastUsage(const Arguments& arguments) {
+  const cuda::Usage share = cuda::lastUsage(kSensor, arguments.text(0), arguments.text(1));
+  napi_value result = nullptr;
+  if (share) napi_create_double(arguments.env, *share, &result);
+  return result;
 }
 
 }  // namespace
@@ -69,7 +43,7 @@ napi_value cudaOpen(napi_env env, napi_callback_info info) {
 }
 
 napi_value cudaUsage(napi_env env, napi_callback_info info) {
-  return guarded<readUsage, 2>(env, info);
+  return guarded<lastUsage<cuda::nvmlUsage>, 2>(env, info);
 }
 
 napi_value rocmDevices(napi_env env, napi_callback_info info) {
@@ -78,6 +52,10 @@ napi_value rocmDevices(napi_env env, napi_callback_info info) {
 
 napi_value rocmOpen(napi_env env, napi_callback_info info) {
   return guarded<open<cuda::kRocm>, 3>(env, info);
+}
+
+napi_value rocmUsage(napi_env env, napi_callback_info info) {
+  return guarded<lastUsage<cuda::amdgpuUsage>, 2>(env, info);
 }
 
 }  // namespace ganglion::binding

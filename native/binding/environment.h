@@ -65,5 +65,6 @@ napi_value cudaOpen(napi_env env, napi_callback_info info);
 napi_value cudaUsage(napi_env env, napi_callback_info info);
 napi_value rocmDevices(napi_env env, napi_callback_info info);
 napi_value rocmOpen(napi_env env, napi_callback_info info);
+napi_value rocmUsage(napi_env env, napi_callback_info info);
 
 }  // namespace ganglion::binding

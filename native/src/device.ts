@@ -119,17 +119,16 @@ export interface OpenDevice extends DeviceChannels {
   close(): void;
 }
 
-/**
- * For each of `devices()`, the share of time from 0 to 1 in which any process has lately kept it
- * busy; `undefined` where the system does not say. The calling thread does not wait for the driver.
- */
-export type ReadUsage = () => Promise<readonly (number | undefined)[]>;
-
 export interface DeviceDriver {
   /** None where the driver's library is not installed. */
   devices(): readonly DeviceInfo[];
   /** @throws RangeError NATIVE_OUT_OF_RANGE for an index without a device. */
   open(index: number): OpenDevice;
-  /** Of CUDA and ROCm. */
-  readonly readUsage?: ReadUsage;
+  /**
+   * Of CUDA and ROCm: for each of `devices()`, which the first call lists, the share of time from 0
+   * to 1 in which any process kept it busy. No call waits for a reading: each begins one, and gives
+   * what that of the call before has found. Until then, and where the system does not say, a
+   * device has `undefined`.
+   */
+  readonly readUsage?: () => readonly (number | undefined)[];
 }

@@ -1,6 +1,6 @@
 /** The native addon, injected into the layers as a value. */
 
-export type { DeviceDriver, DeviceInfo, KernelShape, OpenDevice, ReadUsage } from './device.js';
+export type { DeviceDriver, DeviceInfo, KernelShape, OpenDevice } from './device.js';
 export { NativeError } from './errors.js';
 export type { NativeErrorCode } from './errors.js';
 export { native, tryNative } from './module.js';

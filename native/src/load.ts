@@ -28,9 +28,10 @@ export interface Addon {
   vulkanOpen(library: string, validates: number, index: number): OpenDevice;
   cudaDevices(folder: string, hasCode: number): DeviceInfo[];
   cudaOpen(folder: string, index: number, hasCode: number): OpenDevice;
-  cudaUsage(folder: string, busId: string): Promise<number | undefined>;
+  cudaUsage(folder: string, busId: string): number | undefined;
   rocmDevices(folder: string, hasCode: number): DeviceInfo[];
   rocmOpen(folder: string, index: number, hasCode: number): OpenDevice;
+  rocmUsage(folder: string, busId: string): number | undefined;
 }
 
 /** The program format (native/core/cpu/program.h) that this package goes with. */

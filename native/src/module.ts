@@ -1,9 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { isMainThread } from 'node:worker_threads';
 
-import type { DeviceDriver } from './device.js';
+import type { DeviceDriver, DeviceInfo } from './device.js';
 import { NativeError } from './errors.js';
-import { amdgpuUsage, usageReader } from './gpu-usage.js';
 import type { Addon } from './load.js';
 import { loadAddon } from './load.js';
 import { precompiledBuild, precompiledFolder } from './precompiled.js';
@@ -100,6 +99,9 @@ const VALIDATION_VARIABLE = 'GANGLION_VULKAN_VALIDATION';
 const CUDA_VARIABLE = 'GANGLION_CUDA_LIBRARIES';
 const ROCM_VARIABLE = 'GANGLION_ROCM_LIBRARIES';
 
+/** Where Linux has a folder for each card. */
+const PCI_DEVICES = '/sys/bus/pci/devices';
+
 /** Names the folder that `npm run kernels` wrote. */
 const KERNELS_VARIABLE = 'GANGLION_KERNELS';
 
@@ -171,11 +173,12 @@ function gpuOf(platform: 'cuda' | 'rocm', addon: Addon, environment: Environment
   const code = precompiledFolder(environment[KERNELS_VARIABLE] ?? '', platform);
   const hasCode = Number(code !== undefined);
   const devices: DeviceDriver['devices'] = () => addon[`${platform}Devices`](folder, hasCode);
-  const usageOf =
-    platform === 'cuda' ? (busId: string) => addon.cudaUsage(folder, busId) : amdgpuUsage;
+  const sensors = platform === 'cuda' ? folder : PCI_DEVICES;
+  let listed: readonly DeviceInfo[] | undefined;
   return Object.freeze({
     devices,
-    readUsage: usageReader(devices, usageOf),
+    readUsage: () =>
+      (listed ??= devices()).map(({ busId }) => addon[`${platform}Usage`](sensors, busId)),
     open: (index: number) => {
       const device = addon[`${platform}Open`](folder, index, hasCode);
       // The addon knows its devices by their identity, so this one is not wrapped.

@@ -27,13 +27,13 @@ const Nvml* start(const std::string& folder) {
 
 }  // namespace
 
-std::optional<double> usageOf(const std::string& folder, const std::string& busId) {
+Usage nvmlUsage(const std::string& folder, const std::string& busId) {
   const Nvml* const nvml = start(folder);
   Nvml::Card card = nullptr;
   Utilization utilization{};
   const bool isRead = nvml != nullptr && nvml->getCard(busId.c_str(), &card) == kSuccess &&
                       nvml->getUtilization(card, &utilization) == kSuccess;
-  return isRead ? std::optional(utilization.kernelsPercent / 100.0) : std::nullopt;
+  return isRead ? Usage(utilization.kernelsPercent / 100.0) : std::nullopt;
 }
 
 }  // namespace ganglion::cuda

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "cuda/api.h"
+#include "cuda/gauge.h"
 
 namespace ganglion::cuda {
 
@@ -22,9 +22,9 @@ struct Nvml {
   Status (*getUtilization)(Card, Utilization*);
 };
 
-// The share of time, 0 to 1, in which kernels of any process ran on the card, over the driver's
-// last period of 1/6 s to 1 s. Nothing without the library, or where it does not say, as for a card
-// that is split (MIG). Any thread may call; it may block for as long as the driver does.
-std::optional<double> usageOf(const std::string& folder, const std::string& busId);
+// The share of time in which kernels of any process ran on the card, over the driver's last period
+// of 1/6 s to 1 s. Nothing without the library, which is looked for in `folder` first, or for a
+// card that is split (MIG).
+Usage nvmlUsage(const std::string& folder, const std::string& busId);
 
 }  // namespace ganglion::cuda

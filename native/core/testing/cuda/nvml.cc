@@ -38,6 +38,8 @@ FUNCTION nvmlDeviceGetUtilizationRates(uintptr_t card, unsigned* percents) {
   const int status = statusOf("usage" + number);
   percents[0] = setting("busy" + number, 0);
   percents[1] = 77;  // of its memory
-  std::this_thread::sleep_for(std::chrono::milliseconds(setting("usageMs", 0)));
+  const std::chrono::milliseconds delay(setting("usageMs", 0));
+  if (delay.count() > 0) trace("hang");
+  std::this_thread::sleep_for(delay);
   return status;
 }

@@ -15,7 +15,7 @@ const native = `data:text/javascript,${encodeURIComponent(`export const native =
   cuda: {
     open() {},
     devices: () => [{ name: 'one', driver: '1', memoryBytes: 8 }],
-    readUsage: async () => [0.5],
+    readUsage: () => [0.5],
   },
   rocm: { open() {}, devices: () => [] },
 })`)}`;

@@ -169,7 +169,7 @@ async function loadData({ dataset }: RunTree): Promise<void> {
 }
 
 async function thisMachine({ clock }: Runtime, { gpus }: ChosenDevice): Promise<LocalNode> {
-  // No driver here says how much its device is in use.
+  // A driver says how busy its device is just now, which at the end of a run tells nothing.
   const readGpuUsage = async (): Promise<undefined[]> => gpus.map(() => undefined);
   const probe = await nodeLoadProbe({ clock, readGpuUsage });
   return localNode({ id: 'local', address: 'local', gpus, clock, probe });

@@ -225,6 +225,6 @@ export interface NativeDriver {
   devices(): readonly NativeDeviceInfo[];
   /** @throws RangeError for an index without a device. */
   open(index: number): NativeDevice;
-  /** How busy each of `devices()` is, as `gpuUsage` of a node's load; not every driver says. */
-  readonly readUsage?: () => Promise<readonly (number | undefined)[]>;
+  /** How busy each of `devices()` was lately, as `gpuUsage` of a node's load. Does not wait. */
+  readonly readUsage?: () => readonly (number | undefined)[];
 }

@@ -28,7 +28,7 @@ it('lists the devices of every driver, with the backend that runs them', () => {
 });
 
 it('reads how busy they are in that order, without a figure where a driver has none', async () => {
-  const cuda = { ...driverOf('a', 'b'), readUsage: () => Promise.resolve([0.5, 1]) };
+  const cuda = { ...driverOf('a', 'b'), readUsage: () => [0.5, 1] };
   const read = gpuUsageOf({ opencl: driverOf('a', 'b'), cuda, metal: driverOf('a') });
   expect(await read()).toEqual([undefined, undefined, 0.5, 1, undefined]);
 });

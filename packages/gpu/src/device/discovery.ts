@@ -17,7 +17,7 @@ export function gpuUsageOf(
 ): () => Promise<NodeLoad['gpuUsage']> {
   const readers = Object.values(drivers).map((driver) => {
     const unknown = driver.devices().map(() => undefined);
-    return driver.readUsage ?? (() => Promise.resolve(unknown));
+    return driver.readUsage ?? (() => unknown);
   });
-  return async () => (await Promise.all(readers.map((read) => read()))).flat();
+  return async () => readers.flatMap((read) => read());
 }

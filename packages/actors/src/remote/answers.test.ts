@@ -7,7 +7,7 @@ import { near, settled, standIn, stepControl, Total } from '../fixtures/near-nod
 import type { Near } from '../fixtures/near-node.js';
 import { reply, u32, value } from '../kinds.js';
 import { child, supervisor } from '../supervisor-spec.js';
-import { PART } from './answers.js';
+import { PART, TAKES_MAX } from './answers.js';
 import { FrameKind } from './frame.js';
 
 const [GET, LINE] = [0, 1];
@@ -77,30 +77,72 @@ test('ANSWERS-1: of large answers a part has fewer', async () => {
     .toEqual([replies(inPart), replies(PART.answers / 2 - inPart)]);
 });
 
-test('ANSWERS-2: mail and ends wait for the answers before them, and not for later', async () => {
+test('ANSWERS-2: mail and ends wait, also for answers that came during the parts', async () => {
   const here = await scene();
-  here.system.exit(here.answer(2 * PART.answers), 'killed');
+  here.answer(2 * PART.answers);
+  expect(stepControl(here)).toEqual(replies(PART.answers));
+  here.system.exit(here.answer(ASKS_EACH), 'killed');
   here.other.tell.add({ by: 1 });
   here.work();
-  expect(stepControl(here)).toEqual(replies(PART.answers));
-  here.answer(PART.answers);
-  expect(stepControl(here)).toEqual([...replies(PART.answers), FrameKind.end, FrameKind.tell]);
+  expect([stepControl(here), stepControl(here)])
+    .toEqual([replies(PART.answers), [...replies(ASKS_EACH), FrameKind.end, FrameKind.tell]]);
+});
+
+test('ANSWERS-2: they do not wait for ever, though answers come without end', async () => {
+  const here = await scene();
+  here.other.tell.add({ by: 1 });
+  for (let take = 1; take < TAKES_MAX; take++) {
+    here.answer(2 * PART.answers);
+    expect([...stepControl(here), ...stepControl(here)]).toEqual(replies(2 * PART.answers));
+  }
+  here.answer(2 * PART.answers);
+  expect([stepControl(here), stepControl(here)])
+    .toEqual([replies(PART.answers), [...replies(PART.answers), FrameKind.tell]]);
+});
+
+/** Amid a burst, with a child that will not be started again. */
+async function withTemporary() {
+  const here = await scene();
+  const spec = supervisor({ children: [child('last', Oracle, {}, { restart: 'temporary' })] });
+  const last = (await settled(here.system, here.system.supervise('Tree', spec))).ref('last');
+  here.answer(6 * PART.answers);
+  stepControl(here);
+  return { ...here, last };
+}
+
+test('ANSWERS-2: the end of an actor that is started no more follows its answers', async () => {
+  const here = await withTemporary();
+  askAll(here, [here.last]);
+  here.work();
+  here.system.exit(here.last, 'killed');
+  here.work();
+  await here.system.settle();
+  expect(here.link.sent.map(({ kind }) => kind).filter((kind) => kind !== FrameKind.exit))
+    .toEqual([...replies(5 * PART.answers + ASKS_EACH), FrameKind.end]);
+});
+
+test('ANSWERS-1: if no node watches that actor, the parts go on', async () => {
+  const here = await withTemporary();
+  here.system.exit(here.last, 'killed');
+  here.work();
   expect(stepControl(here)).toEqual(replies(PART.answers));
 });
 
-test('ANSWERS-2: so does the end of an actor that its supervisor starts no more', async () => {
+test('DRAIN-1: a node leaves after the answers that were given before', async () => {
   const here = await scene();
   const { system, link } = here;
-  const spec = supervisor({ children: [child('last', Oracle, {}, { restart: 'temporary' })] });
-  const last = (await settled(system, system.supervise('Tree', spec))).ref('last');
-  here.answer(2 * PART.answers);
-  askAll(here, [last]);
-  here.work();
-  system.exit(last, 'killed');
-  here.work();
-  await system.settle();
-  expect(link.sent.map(({ kind }) => kind).filter((kind) => kind !== FrameKind.exit))
-    .toEqual([...replies(2 * PART.answers + ASKS_EACH), FrameKind.end]);
+  here.answer(3 * PART.answers);
+  stepControl(here);
+  here.answer(ASKS_EACH);
+  let sent = 0;
+  let sentAtLeave = 0;
+  link.leave = async () => void (sentAtLeave = sent);
+  void system.leave();
+  for (let steps = 0; steps < 10; steps++) {
+    await system.time.run(20);
+    sent += stepControl(here).length;
+  }
+  expect(sentAtLeave).toBe(2 * PART.answers + ASKS_EACH);
 });
 
 test.for([

@@ -3,10 +3,10 @@
  *
  * ANSWERS-1 (ACTORS-T1): a step sends a PART of the answers that were taken from the inbox, so that
  *   heartbeats go on in a burst.
- * ANSWERS-2: mail and ends wait for the rest, which they would overtake. Then they have their turn
- *   before more answers are taken.
+ * ANSWERS-2: mail and ends, which would overtake them, wait for a step that takes answers and
+ *   leaves none. Workers may never stop: so they wait for TAKES_MAX takes at most, and may then
+ *   overtake the answers that came during the last.
  */
-import assert from 'node:assert/strict';
 import { uncountAnswer } from '../answer-room.js';
 import { deadlineAt } from '../asking.js';
 import type { MessageShape, ResultShape } from '../behaviour-shape.js';
@@ -21,11 +21,13 @@ import type { Border } from './border.js';
 import { FrameKind } from './frame.js';
 import type { Account } from './owed-answers.js';
 import type { Peer } from './peer.js';
+import type { ReadyBlocks } from './ready-blocks.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const { askThread: ASK_THREAD, askTicket: ASK_TICKET, replySlot: REPLY_SLOT } = MessageSlot.plain;
 /** Some milliseconds, if all are copied. */
 export const PART = Object.freeze({ answers: 1_024, bytes: 4 * 2 ** 20 });
+export const TAKES_MAX = 4;
 
 /** An ask that an actor here has not answered. */
 interface Question {
@@ -46,6 +48,8 @@ export class Answers {
   #ticket = 0;
   /** The first slot of those that were taken from the inbox and not sent, or 0. */
   #taken = 0;
+  /** Since mail has had its turn. */
+  #takes = 0;
 
   constructor(thread: ActorThread, border: Border, attachments: Attachments) {
     this.#thread = thread;
@@ -87,21 +91,43 @@ export class Answers {
     thread.mail.release(slot);
   }
 
-  /** True while some were taken and not sent. */
-  get waits(): boolean {
-    return this.#taken !== 0;
+  /** True while mail and ends wait (ANSWERS-2). */
+  get isBehind(): boolean {
+    return this.#takes > 0;
   }
 
-  /** Takes those of the inbox. None waits. */
-  take(): void {
-    assert.ok(!this.waits, 'answers are taken before the last ones have left');
+  /** See ANSWERS-1. Links that were changed before an answer are told first (READY-3, -4). */
+  step(ready: ReadyBlocks): void {
+    const isNew = this.#taken === 0;
+    if (isNew) {
+      this.#takes += 1;
+      if (ready.thinOutLinks('answers')) this.#take(ready);
+    }
+    this.#sendPart();
+    if (this.#taken === 0 && (isNew || this.#takes >= TAKES_MAX)) this.#takes = 0;
+  }
+
+  /** Sends all that there are, however many: before what cannot wait for them. */
+  sendAll(ready: ReadyBlocks): void {
+    this.#sendRest();
+    this.#take(ready);
+    this.#sendRest();
+  }
+
+  /** A node is gone (INCOMING-4). */
+  forget(peer: Peer): void {
+    for (const [ticket, question] of this.#questions)
+      if (question.peer === peer) this.#questions.delete(ticket);
+  }
+
+  #take(ready: ReadyBlocks): void {
     this.#taken = this.#thread.mail.takeInbox();
+    if (this.#taken !== 0) ready.tellLinks();
   }
 
-  /** See ANSWERS-1. */
-  sendPart(): void {
+  #sendPart(): void {
     let bytes = 0;
-    for (let left = PART.answers; left > 0 && bytes < PART.bytes && this.waits; left--) {
+    for (let left = PART.answers; left > 0 && bytes < PART.bytes && this.#taken !== 0; left--) {
       const slot = this.#taken;
       this.#taken = this.#thread.mail.nextSlot(slot);
       bytes += payloadBytes(this.#thread, slot);
@@ -109,15 +135,8 @@ export class Answers {
     }
   }
 
-  /** Sends all that were taken, however many: before what cannot wait for them. */
-  sendRest(): void {
-    while (this.waits) this.sendPart();
-  }
-
-  /** A node is gone (INCOMING-4). */
-  forget(peer: Peer): void {
-    for (const [ticket, question] of this.#questions)
-      if (question.peer === peer) this.#questions.delete(ticket);
+  #sendRest(): void {
+    while (this.#taken !== 0) this.#sendPart();
   }
 
   #reply({ peer, number, result, account }: Question, slot: number): void {

@@ -72,7 +72,7 @@ export class Departure {
   #hasMail(): boolean {
     const { ready, outgoing, incoming, reception, letters } = this.#parts;
     return ready.waits || outgoing.hasMail || incoming.hasDead || reception.isBusy ||
-      incoming.answers.waits || letters.waiting.waitsFor((sender) => this.#isPassedOn(sender));
+      incoming.answers.isBehind || letters.waiting.waitsFor((sender) => this.#isPassedOn(sender));
   }
 
   /** True if mail for a block goes on to a node that answers. */

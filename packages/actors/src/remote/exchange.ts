@@ -199,25 +199,13 @@ export class Exchange {
     this.#losses.step();
     this.#reception.step();
     const { answers } = this.#incoming;
-    if (!answers.waits && this.#ready.thinOutLinks('answers')) this.#takeAnswers();
-    answers.sendPart();
+    answers.step(this.#ready);
     this.#stalls.retry(this.#incoming);
     const shipping = { ship: () => this.#ship(), hasMail: () => mail.notices.hasReady };
-    if (!answers.waits) shipCorked(shipping, this.#parts.poller); // ANSWERS-2
+    if (!answers.isBehind) shipCorked(shipping, this.#parts.poller);
     this.#peers.flush();
     this.#parts.seat.flush?.();
     this.#looks.done(this.#waits());
-  }
-
-  #takeAnswers(): void {
-    this.#incoming.answers.take();
-    if (this.#incoming.answers.waits) this.#ready.tellLinks();
-  }
-
-  #answerAll(): void {
-    this.#incoming.answers.sendRest();
-    this.#takeAnswers();
-    this.#incoming.answers.sendRest();
   }
 
   #ship(): boolean {
@@ -236,27 +224,27 @@ export class Exchange {
     const { isLooped } = this.#peers;
     if (isLooped || this.#looks.isDue || this.#thread.mail.runQueue.size > 0) return true;
     if (this.#ready.waits || this.#losses.waits || this.#reception.isBusy) return true;
-    if (this.#incoming.answers.waits) return true;
+    if (this.#incoming.answers.isBehind) return true;
     return (this.#incoming.waits && this.#stalls.isShort) || this.#outgoing.held.isDue;
   }
 
   /** A supervisor here starts an actor no more. */
   released(id: IdWords): void {
-    this.#incoming.answers.sendRest();
+    if (this.#watches.has(id)) this.#incoming.answers.sendAll(this.#ready);
     this.#watches.released(id);
     this.clusterActors.once.ended(id);
   }
 
   /** A worker died while it answered an ask of another node (DOUBT-3). */
   settleInDoubt(reply: ReplyInDoubt): void {
-    this.#answerAll();
+    this.#incoming.answers.sendAll(this.#ready);
     this.step();
     if (isUnsent(this.#thread, reply)) this.#incoming.answers.send(reply.slot);
   }
 
   /** A worker died while it sent to a stand-in (WORKERS-2). False if the doubt stays. */
   lookAfter(doubt: Doubt): boolean {
-    this.#answerAll();
+    this.#incoming.answers.sendAll(this.#ready);
     this.step();
     // An ask that was sent on is in its mailbox no more, and not lost.
     const isSent = this.#outgoing.asks.has(doubt.slot);
@@ -267,7 +255,7 @@ export class Exchange {
 
   /** So that the successor of a worker finds all its key places (LEFT-1). */
   catchUp(): void {
-    this.#incoming.answers.sendRest();
+    this.#incoming.answers.sendAll(this.#ready);
     this.#ready.catchUp();
     this.#looks.request();
   }

@@ -97,6 +97,11 @@ export class Watches {
     return true;
   }
 
+  /** True for an actor whose end some node would be told. */
+  has(own: IdWords): boolean {
+    return this.#watched.has(idKey(own.low, own.high));
+  }
+
   /** A supervisor starts the actor no more. */
   released(own: IdWords): void {
     const watched = this.#watched.get(idKey(own.low, own.high));

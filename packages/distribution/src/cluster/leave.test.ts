@@ -7,12 +7,31 @@ vi.setConfig({ testTimeout: 30_000 });
 
 /** Far less than `quorumMs`, after which a node goes that nobody has let go. */
 const LEAVE_MS = 4_000;
+/** The least that followers wait for a silent leader. */
+const ELECTION_MS = 500;
 
 it('CLUSTER-C2: an observer takes the place of the only voter', async () => {
   const { machines, nodes: [a, b] } = await started(['a', 'b'], { votersMax: 1 });
   await machines.pass(a.leave(), LEAVE_MS);
   await machines.pass(b.consensus.propose(Uint8Array.of(1)));
   expect(b.consensus.members()).toEqual(['b']);
+});
+
+it.each([
+  ['leave', 'ab'], ['leave', 'abc'], ['leave', 'abcde'], ['stop', 'abc'], ['stop', 'abcde'],
+] as const)('RAFT-LEADER-4: at the %s of the leader of %s nobody waits long', async (end, ids) => {
+  const { machines, nodes: [a, b] } = await started([...ids]);
+  const { clock } = machines.time;
+  const ended = a[end]();
+  const waitsMs: number[] = [];
+  for (const untilMs = clock.monotonicMs() + 2_000; clock.monotonicMs() < untilMs;) {
+    const beforeMs = clock.monotonicMs();
+    await machines.pass(b.consensus.propose(Uint8Array.of(1)));
+    waitsMs.push(clock.monotonicMs() - beforeMs);
+  }
+  await machines.pass(ended);
+  expect(b.consensus.status().leader).not.toBe('a');
+  expect(Math.max(...waitsMs)).toBeLessThan(ELECTION_MS / 2);
 });
 
 it.each([

@@ -16,6 +16,8 @@ export class FollowerProgress {
   told = 0;
   /** Whether it has answered since the leader last counted. */
   isActive = true;
+  /** Higher than that of the followers which were heard before it. */
+  heard = 0;
   #mode: 'probe' | 'stream' | 'snapshot' = 'probe';
   /** Of the heartbeats behind its last message, and the last that it has answered. */
   #awaitedRound = 0;

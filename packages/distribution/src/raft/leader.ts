@@ -8,11 +8,13 @@
  *   only once an entry of this term is committed (§6.4).
  * RAFT-LEADER-3: entries are kept from a follower for a tick at most (thrift.ts), and never so many
  *   that a snapshot could take their place.
+ * RAFT-LEADER-4: who steps down of its own accord has its heir stand at once (§3.10, §4.2.2). It
+ *   does not wait for that one's log: if the heir loses, the others stand when they would have.
  */
 import { DistributionError } from '../errors.js';
 import { requireBytes, requireText } from '../options.js';
 import type { Configuration, Entry, Letter, RaftMessage } from './contract.js';
-import { agreedIndex, membersOf, outcomeOf } from './configuration.js';
+import { agreedIndex, isVoter, membersOf, outcomeOf } from './configuration.js';
 import { FollowerProgress } from './follower-progress.js';
 import { ID_LENGTH_MAX } from './options.js';
 import type { ResolvedRaftNodeOptions } from './options.js';
@@ -56,6 +58,8 @@ export class Leader {
   #countTicks = 0;
   /** Of heartbeats; it rises with each message of entries and each round of reads. */
   #round = 1;
+  /** Messages of members so far. */
+  #heard = 0;
   #waitingReads: PendingRead[] = [];
   #rounds: ReadRound[] = [];
 
@@ -64,6 +68,13 @@ export class Leader {
     this.#thrift = new Thrift(parts.log, this.#followers);
     const { index, configuration } = parts.log.latest;
     this.append(index === 0 ? { kind: 'configuration', configuration } : { kind: 'empty' });
+  }
+
+  /** The other voter with most of the log, and of several the last that was heard. */
+  get heir(): string | undefined {
+    const { configuration } = this.#parts.log.latest;
+    const voters = [...this.#followers].filter(([id]) => isVoter(configuration, id));
+    return voters.toSorted(([, a], [, b]) => b.match - a.match || b.heard - a.heard)[0]?.[0];
   }
 
   /** @throws DistributionError DISTRIBUTION_UNCOMMITTED_FULL */
@@ -134,6 +145,7 @@ export class Leader {
     if (progress === undefined) return; // no member any more
     const { log } = this.#parts;
     progress.isActive = true;
+    progress.heard = ++this.#heard;
     if (message.kind === 'appended') {
       progress.reached(message.index);
       this.#offerTransfer();
@@ -277,6 +289,13 @@ export class Leader {
       this.#followers.set(id, new FollowerProgress(log.lastIndex, options.inflightMax));
     }
   }
+}
+
+/** The refusal of node `id`, which holds `leader` for the leader. */
+export function notLeader(id: string, leader: string | undefined): DistributionError {
+  const known = leader === id ? 'it is handing over' : `${leader} leads`;
+  const text = leader === undefined ? 'no leader is known' : known;
+  return new DistributionError('DISTRIBUTION_NOT_LEADER', `${id} does not lead: ${text}`);
 }
 
 /** What an entry says, before it has a place in the log. */

@@ -190,6 +190,7 @@ export class RaftConsensus implements Consensus {
   }
 
   async stop(): Promise<void> {
+    if (this.#stopped === undefined) for (const call of this.#node.resign()) this.#route.send(call);
     this.#end(new DistributionError('DISTRIBUTION_STOPPED', 'the consensus was stopped'));
     await this.#driver.stop();
     await this.#links.close();

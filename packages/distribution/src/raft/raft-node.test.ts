@@ -241,12 +241,53 @@ describe('CLUSTER-C2: members', () => {
   it('a leader that is removed commits that and leads no more', () => {
     const wire = led();
     wire.node('a').reconfigure(['b', 'c'], []);
-    wire.settle();
+    wire.settle(({ kind }) => kind !== 'timeoutNow');
     expect(wire.node('a').status.role).toBe('observer');
     wire.elect('b', among('b', 'c'));
     wire.propose('b', 'x');
     wire.settle(among('b', 'c'));
     expect(wire.commands('c')).toEqual(['x']);
+  });
+});
+
+describe('RAFT-LEADER-4: the heir of a leader', () => {
+  const heirsOf = (wire: RaftWire): string[] => wire.node('a').resign().map(({ to }) => to);
+
+  it('leads without a tick when that one is removed', () => {
+    const wire = led();
+    wire.node('a').reconfigure(['b'], ['c']);
+    wire.settle();
+    expect(['a', 'b', 'c'].map((id) => wire.node(id).status.role))
+      .toEqual(['observer', 'leader', 'learner']);
+  });
+
+  it.each([['b', 'c'], ['c', 'b']])('is %s, who has more of the log than %s', (ahead, behind) => {
+    const wire = led();
+    wire.propose('a', 'x');
+    wire.settle(among('a', ahead));
+    wire.tick('a', 1, (message) => among('a', behind)(message) && message.kind !== 'append');
+    expect(heirsOf(wire)).toEqual([ahead]);
+  });
+
+  it.each(['b', 'c'])('is %s, who still answers, where logs are equal', (alive) => {
+    const wire = led();
+    wire.tick('a', 1, among('a', alive));
+    expect(heirsOf(wire)).toEqual([alive]);
+  });
+
+  it('is no learner', () => {
+    const wire = led();
+    wire.node('a').reconfigure(['a', 'b'], ['c']);
+    wire.settle();
+    wire.tick('a', 1, among('a', 'c'));
+    expect(heirsOf(wire)).toEqual(['b']);
+  });
+
+  it('is named once, and by no follower', () => {
+    const wire = led();
+    expect([wire.node('b').resign(), wire.node('b').status.leader]).toEqual([[], 'a']);
+    expect([heirsOf(wire).length, heirsOf(wire), wire.node('a').status.role])
+      .toEqual([1, [], 'follower']);
   });
 });
 

@@ -13,7 +13,6 @@
  * RAFT-6: who doubts its leader follows it still, but asks and votes as if there were none.
  */
 import assert from 'node:assert/strict';
-import { DistributionError } from '../errors.js';
 import type { Election } from './configuration.js';
 import {
   isMajorityWithout, isMember, isVoter, membersOf, outcomeOf, roleIn,
@@ -23,7 +22,7 @@ import type {
 } from './contract.js';
 import { Fetches } from './fetches.js';
 import { takeEntries, takeSnapshot } from './follower.js';
-import { Leader } from './leader.js';
+import { Leader, notLeader } from './leader.js';
 import type { MessageOf } from './messages.js';
 import { answerToStale, byUrgency, isLeaders } from './messages.js';
 import type { RaftNodeOptions, ResolvedRaftNodeOptions } from './options.js';
@@ -126,7 +125,7 @@ export class RaftNode {
    */
   read(read: number): void {
     if (this.#leader !== undefined) this.#leader.read({ from: this.id, read });
-    else if (this.#leaderId === undefined) throw this.#notLeader();
+    else if (this.#leaderId === undefined) throw notLeader(this.id, this.#leaderId);
     else this.#send({ kind: 'read', to: this.#leaderId, read });
   }
 
@@ -154,6 +153,13 @@ export class RaftNode {
     const leader = this.#requireLeader();
     assert(to !== this.id && isVoter(this.#log.latest.configuration, to), `${to} may lead`);
     leader.transferTo(to);
+  }
+
+  /** Steps down. Gives the message, if any, that has an heir stand at once; it needs no disk. */
+  resign(): readonly RaftMessage[] {
+    const [to, { term }] = [this.#leader?.heir, this.#hardState];
+    if (this.#leader !== undefined) this.#follow(term, undefined);
+    return to === undefined ? [] : [{ kind: 'timeoutNow', from: this.id, to, term }];
   }
 
   /**
@@ -367,7 +373,7 @@ export class RaftNode {
       const settled = { ...configuration, outgoing: [] };
       this.#leader.append({ kind: 'configuration', configuration: settled });
       this.#leader.flush();
-    } else if (!isVoter(configuration, this.id)) this.#follow(this.#hardState.term, undefined);
+    } else if (!isVoter(configuration, this.id)) this.#outbox.push(...this.resign());
   }
 
   #send(letter: Letter, term = this.#hardState.term): void {
@@ -375,14 +381,8 @@ export class RaftNode {
   }
 
   #requireLeader(): Leader {
-    if (this.#leader === undefined || this.#leader.transfer !== undefined) throw this.#notLeader();
-    return this.#leader;
-  }
-
-  #notLeader(): DistributionError {
-    const known = this.#leader === undefined ? `${this.#leaderId} leads` : 'it is handing over';
-    const text = this.#leaderId === undefined ? 'no leader is known' : known;
-    return new DistributionError('DISTRIBUTION_NOT_LEADER', `${this.id} does not lead: ${text}`);
+    if (this.#leader !== undefined && this.#leader.transfer === undefined) return this.#leader;
+    throw notLeader(this.id, this.#leaderId);
   }
 
   #isLed(): boolean {

@@ -15,6 +15,7 @@ import type { SwimNode } from '../membership/swim-node.js';
 import { voterCount } from '../raft/members.js';
 import { ADDRESSES_MAX } from './address-book.js';
 import { Admission } from './admission.js';
+import { atMost } from './at-most.js';
 import { Caretaker } from './caretaker.js';
 import type { Cluster } from './cluster.js';
 import { Comeback } from './comeback.js';
@@ -173,6 +174,21 @@ export class ClusterNode implements Cluster {
       this.#timer?.cancel(); // who waits for another's registry does not hear of the log's end
       throw error;
     });
+    await this.#meetMembers();
+  }
+
+  /** The log may name them before gossip does. Those that are dead cost one probe's time. */
+  async #meetMembers(): Promise<void> {
+    if (this.#hasMetAll) return;
+    const { timers, timings } = this.#parts.options;
+    const { promise: met, resolve } = Promise.withResolvers<void>();
+    const stop = this.onChange(() => this.#hasMetAll && resolve());
+    await atMost(timers, timings.probeIntervalMs, Promise.race([met, this.ended]));
+    stop();
+  }
+
+  get #hasMetAll(): boolean {
+    return this.#roll.list.length >= this.#log.registry.size;
   }
 
   /** No connection could be made. */
@@ -250,7 +266,7 @@ export class ClusterNode implements Cluster {
     const nowMs = clock.monotonicMs();
     this.#timer = timers.after(timings.gossipIntervalMs, () => this.#tick());
     this.#act(() => swim.tick(nowMs));
-    const seeds = this.#search.due(nowMs, this.#roll.list.length >= this.#log.registry.size);
+    const seeds = this.#search.due(nowMs, this.#hasMetAll);
     if (seeds !== undefined) this.#act(() => swim.join(seeds));
     if (nowMs >= this.#nextAskMs) {
       this.#nextAskMs = nowMs + ASK_MS;

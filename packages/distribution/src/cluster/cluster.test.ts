@@ -295,6 +295,14 @@ it('CLUSTER-C7: the log has what requires consensus, and nothing else', async ()
   }
 });
 
+it('a node that has joined knows the members at once', async () => {
+  const { machines } = await started(['a', 'b', 'c']);
+  for (const [earlier, id] of [...'defghijk'].entries()) {
+    const seen = machines.join(id).then((node) => node.nodes().length);
+    expect(await machines.pass(seen), `members that ${id} sees`).toBe(4 + earlier);
+  }
+});
+
 it('a node is reached where it says', async () => {
   const { machines, nodes: [a] } = await started(['a']);
   // Nobody listens there: others hear of the address, and what goes there is lost.

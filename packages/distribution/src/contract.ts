@@ -15,9 +15,12 @@ export interface GpuInfo {
 
 /** Load of one node, measured from the operating system and the drivers (ARCHITECTURE D6). */
 export interface NodeLoad {
-  /** Share of all CPUs in use since the previous sample, 0 to 1. */
+  /**
+   * Share of all CPUs in use since the previous sample, 0 to 1; or that of a quota of cgroup v2,
+   * such as a container's, if it is larger.
+   */
   readonly cpuUsage: number;
-  /** Share of physical memory in use, 0 to 1. */
+  /** Share of physical memory in use, 0 to 1; or that of a limit of cgroup v2, if it is larger. */
   readonly memoryUsage: number;
   /**
    * Share of each device in use, 0 to 1, in the order of `gpus`; `undefined` where the driver does

@@ -26,10 +26,10 @@ export type { PortOptions } from './links/port-options.js';
 export { openPort } from './links/port.js';
 export type { Port } from './links/port.js';
 export { nodeOperatingSystem, osCounters, procCounters } from './load/counters.js';
-export type { Counters, OperatingSystem, ReadCounters, ReadText } from './load/counters.js';
+export type { Counters, OperatingSystem, ReadCounters } from './load/counters.js';
 export { nodeLoadProbe } from './load/probe.js';
 export type { LoadProbeOptions, ReadGpuUsage } from './load/probe.js';
-export type { CpuTime } from './load/proc-texts.js';
+export type { CpuQuota, CpuTime, ReadText } from './load/proc-texts.js';
 export { localNode } from './local-node.js';
 export type { LocalNode, LocalNodeOptions } from './local-node.js';
 export type {

@@ -2,13 +2,16 @@
 import { cpus, freemem, totalmem } from 'node:os';
 
 import { DistributionError } from '../errors.js';
+import { readLimits } from './cgroup.js';
 import { parseMeminfo, parseNetDev, parseStat } from './proc-texts.js';
-import type { CpuTime } from './proc-texts.js';
+import type { CpuQuota, CpuTime, ReadText } from './proc-texts.js';
 
 /** One reading. */
 export interface Counters {
   readonly cpu: CpuTime;
-  /** Share of physical memory in use, 0 to 1. */
+  /** Those that this process is under, if the operating system says. */
+  readonly cpuQuotas?: readonly CpuQuota[];
+  /** Share in use of physical memory or of a limit on it, whichever is larger; 0 to 1. */
   readonly memoryUsage: number;
   /** Bytes sent and received since boot, if the operating system says. */
   readonly networkBytes: number | undefined;
@@ -16,9 +19,6 @@ export interface Counters {
 
 /** Takes a reading. */
 export type ReadCounters = () => Promise<Counters>;
-
-/** Reads a file of /proc as text. */
-export type ReadText = (path: string) => Promise<string>;
 
 /** What `node:os` says, for systems without /proc. */
 export interface OperatingSystem {
@@ -30,7 +30,7 @@ export interface OperatingSystem {
 /** Node's view of the operating system. */
 export const nodeOperatingSystem: OperatingSystem = Object.freeze({ cpus, totalmem, freemem });
 
-/** Counters from Linux's /proc. */
+/** Counters from Linux's /proc, and the limits of cgroup v2 where there are any. */
 export function procCounters(readText: ReadText): ReadCounters {
   const read = async (path: string): Promise<string> => {
     try {
@@ -43,9 +43,11 @@ export function procCounters(readText: ReadText): ReadCounters {
   return async () => {
     const paths = ['/proc/stat', '/proc/meminfo', '/proc/net/dev'] as const;
     const [stat = '', meminfo = '', netDev = ''] = await Promise.all(paths.map(read));
+    const { cpuQuotas, memoryUsage } = await readLimits(readText);
     return {
       cpu: parseStat(stat),
-      memoryUsage: parseMeminfo(meminfo),
+      cpuQuotas,
+      memoryUsage: Math.max(parseMeminfo(meminfo), memoryUsage),
       networkBytes: parseNetDev(netDev),
     };
   };

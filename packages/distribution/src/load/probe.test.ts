@@ -4,8 +4,9 @@ import { virtualTime } from '@ganglion/runtime/testing';
 import type { VirtualTime } from '@ganglion/runtime/testing';
 
 import { osCounters, procCounters } from './counters.js';
-import type { Counters, ReadText } from './counters.js';
+import type { Counters } from './counters.js';
 import { nodeLoadProbe } from './probe.js';
+import type { ReadText } from './proc-texts.js';
 
 const START: Counters = {
   cpu: { busy: 300, total: 1_000 }, memoryUsage: 0.5, networkBytes: 10_000,
@@ -27,6 +28,16 @@ async function probing(readings: readonly Counters[]): Promise<{
     },
   });
   return { time, sample: () => probe.sample() };
+}
+
+/** A machine that is 30 % busy, with half a CPU for a node and two for the pod above it. */
+function limited(nodeMs: number, podMs: number): Counters {
+  return {
+    ...START,
+    cpuQuotas: [
+      { group: 'pod', cpus: 2, usedMs: podMs }, { group: 'node', cpus: 0.5, usedMs: nodeMs },
+    ],
+  };
 }
 
 /** Uses so many microseconds of this process's CPU time. */
@@ -63,6 +74,33 @@ describe('ARCHITECTURE-D6: nodeLoadProbe', () => {
     expect(await sample()).toMatchObject({ cpuUsage: 0.3, networkBandwidth: 0 });
     time.advance(1);
     expect(await sample()).toMatchObject({ cpuUsage: 0.3, networkBandwidth: 0 });
+  });
+
+  it('gives the largest share of CPU: of the machine, or of any quota', async () => {
+    const { time, sample } = await probing([
+      limited(100, 100), limited(500, 500), limited(500, 1_700), limited(550, 1_750),
+      limited(1_100, 2_300),
+    ]);
+    for (const cpuUsage of [0.8, 0.6, 0.3, 1]) {
+      time.advance(1_000);
+      expect(await sample()).toMatchObject({ cpuUsage });
+    }
+  });
+
+  it('measures a quota over 100 ms at least, and repeats the last figure until then', async () => {
+    const { time, sample } = await probing([0, 10, 40, 41].map((usedMs) => limited(usedMs, 0)));
+    for (const [elapsedMs, cpuUsage] of [[10, 0.3], [90, 0.8], [99, 0.8]] as const) {
+      time.advance(elapsedMs);
+      expect(await sample()).toMatchObject({ cpuUsage });
+    }
+  });
+
+  it('counts a quota from when it is set until it is lifted', async () => {
+    const { time, sample } = await probing([START, limited(9_000, 0), limited(9_400, 0), START]);
+    for (const cpuUsage of [0.3, 0.8, 0.3]) {
+      time.advance(1_000);
+      expect(await sample()).toMatchObject({ cpuUsage });
+    }
   });
 
   it('takes an interface that was removed as no traffic', async () => {
@@ -134,8 +172,22 @@ describe('procCounters', () => {
 
   it('reads stat, meminfo and net/dev', async () => {
     expect(await procCounters(readText)()).toEqual({
-      cpu: { busy: 2, total: 4 }, memoryUsage: 0.25, networkBytes: 7,
+      cpu: { busy: 2, total: 4 }, cpuQuotas: [], memoryUsage: 0.25, networkBytes: 7,
     });
+  });
+
+  it.each([[9, 0.9], [1, 0.25]])('with %i of 10 bytes of a limit gives %d', async (used, share) => {
+    const all: typeof texts = {
+      ...texts,
+      '/proc/self/cgroup': '0::/\n',
+      '/sys/fs/cgroup/cpu.max': '200000 100000\n',
+      '/sys/fs/cgroup/cpu.stat': 'usage_usec 3000\n',
+      '/sys/fs/cgroup/memory.max': '10\n',
+      '/sys/fs/cgroup/memory.current': `${used}\n`,
+      '/sys/fs/cgroup/memory.stat': 'inactive_file 0\n',
+    };
+    expect(await procCounters(async (path) => all[path] ?? '')())
+      .toMatchObject({ cpuQuotas: [{ cpus: 2, usedMs: 3 }], memoryUsage: share });
   });
 
   it('DISTRIBUTION_PROBE_FAILED: a file that cannot be read', async () => {

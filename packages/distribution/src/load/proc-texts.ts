@@ -7,6 +7,19 @@ export interface CpuTime {
   readonly total: number;
 }
 
+/** Reads a file of /proc or /sys as text. */
+export type ReadText = (path: string) => Promise<string>;
+
+/** CPU time that the processes of one cgroup share. */
+export interface CpuQuota {
+  /** Tells it from the others, in every reading. */
+  readonly group: string;
+  /** How many CPUs it may keep busy, such as 0.5. */
+  readonly cpus: number;
+  /** Since the group was made. */
+  readonly usedMs: number;
+}
+
 function missing(file: string, what: string): DistributionError {
   return new DistributionError('DISTRIBUTION_PROBE_FAILED', `${file} has no ${what}`);
 }

@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 
 import { expect, it, onTestFinished } from 'vitest';
 
+import { etcd } from '../node/index.js';
 import { parseNodeArguments } from './node-arguments.js';
 
 const parse = (...args: string[]) => parseNodeArguments(['node', '--id', 'a', ...args]).options;
@@ -55,4 +56,45 @@ it('a list in the file is not taken for one name with commas', () => {
   const config = join(folder, 'node.json');
   writeFileSync(config, JSON.stringify({ folder: ['a', 'b'] }));
   expect(() => parse('--config', config)).toThrow('folder takes one value, and no list');
+});
+
+it.each([
+  [[], {}],
+  [['--etcd-ca=a'], { tls: { authorityFile: 'a' } }],
+  [['--etcd-cert=c,k'], { tls: { certificateFile: 'c', keyFile: 'k' } }],
+  [['--etcd-user=ada', '--etcd-password-file=p'], { user: 'ada', passwordFile: 'p' }],
+])('etcd is given the credentials %j and no others', (flags, credentials) => {
+  expect(parse('--etcd=https://e:1', ...flags).consensus)
+    .toEqual(etcd({ endpoints: ['https://e:1'], ...credentials }));
+});
+
+it('the files for etcd begin at the folder of the file that names them', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ganglion-node-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const at = (name: string): string => join(folder, name);
+  writeFileSync(at('node.json'), JSON.stringify({
+    'etcd-ca': 'a', 'etcd-cert': ['c', 'k'], 'etcd-user': 'ada', 'etcd-password-file': 'p',
+  }));
+  expect(parse('--config', at('node.json'), '--etcd=https://e:1').consensus).toEqual(etcd({
+    endpoints: ['https://e:1'],
+    tls: { authorityFile: at('a'), certificateFile: at('c'), keyFile: at('k') },
+    user: 'ada',
+    passwordFile: at('p'),
+  }));
+});
+
+const TWO_FILES = '--etcd-cert takes two files with a comma between: certificate and key';
+const TOGETHER = '--etcd-user and --etcd-password-file go together, and one of them is missing';
+
+it.each([
+  ['--etcd-ca=a', '--etcd-ca needs --etcd, the URLs of an etcd cluster'],
+  ['--etcd-password-file=p', '--etcd-password-file needs --etcd, the URLs of an etcd cluster'],
+  ['--etcd=https://e:1 --etcd-cert=c', TWO_FILES],
+  ['--etcd=https://e:1 --etcd-cert=,k', TWO_FILES],
+  ['--etcd=https://e:1 --etcd-cert=c,k,a', TWO_FILES],
+  ['--etcd=https://e:1 --etcd-user=ada:hunter2', TOGETHER],
+  ['--etcd=https://e:1 --etcd-password-file=p', TOGETHER],
+])('APP_USAGE: %s', (line, message) => {
+  expect(() => parse(...line.split(' ')))
+    .toThrow(expect.objectContaining({ code: 'APP_USAGE', message }));
 });

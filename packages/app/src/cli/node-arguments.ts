@@ -24,7 +24,9 @@ const WORKERS_MAX = 1_024;
 const LISTEN = 'tcp://127.0.0.1:7420';
 const CLUSTER = 'ganglion';
 const ADDRESSES = ['listen', 'public', 'join', 'dns', 'etcd'] as const;
-const LISTS: readonly string[] = ['join', 'tls', 'etcd', 'gpus'];
+const LISTS: readonly string[] = ['join', 'tls', 'etcd', 'etcd-cert', 'gpus'];
+const PATHS: readonly string[] =
+  ['folder', 'secret-file', 'seed-file', 'etcd-ca', 'etcd-password-file'];
 
 /** Lines of help on the options, aligned. */
 export const NODE_HELP: string = `\
@@ -72,8 +74,8 @@ const EXCLUSIVE: readonly (readonly Name[])[] =
 /** A file means the same folder wherever the node is started: an empty one might found anew. */
 function beside(file: string, name: string, value: string): string {
   const absolute = (path: string): string => path && resolve(dirname(file), path);
-  if (name === 'tls') return value.split(',').map(absolute).join(',');
-  return ['folder', 'secret-file', 'seed-file'].includes(name) ? absolute(value) : value;
+  if (name === 'tls' || name === 'etcd-cert') return value.split(',').map(absolute).join(',');
+  return PATHS.includes(name) ? absolute(value) : value;
 }
 
 /** Reads a file as if its fields had been on the line. */

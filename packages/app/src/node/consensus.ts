@@ -34,9 +34,10 @@ async function tlsOf(files: Partial<TlsFiles>): Promise<EtcdTls> {
   const { certificateFile, keyFile, authorityFile } = files;
   return {
     ...(certificateFile !== undefined &&
-      { cert: await readCredential('certificate', certificateFile) }),
-    ...(keyFile !== undefined && { key: await readCredential('key', keyFile) }),
-    ...(authorityFile !== undefined && { ca: await readCredential('authority', authorityFile) }),
+      { cert: await readCredential('etcd certificate', certificateFile) }),
+    ...(keyFile !== undefined && { key: await readCredential('etcd key', keyFile) }),
+    ...(authorityFile !== undefined &&
+      { ca: await readCredential('etcd authority', authorityFile) }),
   };
 }
 
@@ -49,7 +50,7 @@ export const etcd: PartFactory<'consensus', EtcdPartOptions> =
       ...rest, id, clock, timers, founders: [], prefix: `${prefix}/${ANY_CLUSTER}`,
       ...(tls !== undefined && { tls: await tlsOf(tls) }),
       ...(passwordFile !== undefined &&
-        { password: await readCredential('password', passwordFile) }),
+        { password: await readCredential('etcd password', passwordFile) }),
     });
     return {
       consensus: ({ cluster, founders }) =>

@@ -45,7 +45,7 @@ it('devices are those that the drivers find, as busy as they say', async () => {
 it.each<[string | RegExp, NodePart<keyof PartProducts>]>([
   ['no device of rocm: its driver finds none', gpus({ backends: ['rocm'], native })],
   ['the options of tls are null', etcd({ endpoints: ['https://a:1'], tls: null as never })],
-  ['the authority file', etcd({ endpoints: ['https://a:1'], tls: { authorityFile: '' } })],
+  ['the etcd authority file', etcd({ endpoints: ['https://a:1'], tls: { authorityFile: '' } })],
   ['were both given', tcp({ tls, secretFile: 's' })],
   [/^the certificate file cannot be read: ENOENT$/, tcp({ tls })],
   ['threshold is 0', swim({ detector: phiAccrual({ threshold: 0 }) })],

@@ -250,9 +250,9 @@ describe('CLUSTER-C2: members', () => {
   });
 });
 
-describe('RAFT-LEADER-4: the heir of a leader', () => {
-  const heirsOf = (wire: RaftWire): string[] => wire.node('a').resign().map(({ to }) => to);
+const heirsOf = (wire: RaftWire): string[] => wire.node('a').resign().map(({ to }) => to);
 
+describe('RAFT-LEADER-4: the heir of a leader', () => {
   it('leads without a tick when that one is removed', () => {
     const wire = led();
     wire.node('a').reconfigure(['b'], ['c']);

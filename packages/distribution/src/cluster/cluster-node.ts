@@ -175,6 +175,7 @@ export class ClusterNode implements Cluster {
       throw error;
     });
     await this.#meetMembers();
+    if (this.#stopping !== undefined) throw await this.ended; // by itself, so with a reason
   }
 
   /** The log may name them before gossip does. Those that are dead cost one probe's time. */

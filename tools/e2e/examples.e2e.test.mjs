@@ -1,6 +1,6 @@
 /** The examples are run, not only compiled. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -76,13 +76,25 @@ async function say(member, line, answer) {
   await member.waitForOutput('stdout', answer);
 }
 
-test('examples/cluster-kv loses a member, which has everything when it is back', async () => {
+async function clusterKv() {
   const folder = mkdtempSync(join(tmpdir(), 'ganglion-cluster-kv-'));
   const ports = (await freePorts(3)).map(String);
   const start = (port) => startProcess(
     [process.execPath, inRoot('examples', 'cluster-kv', 'dist', 'main.js'), port, ports.join(',')],
     { cwd: folder },
   );
+  return { folder, ports, start };
+}
+
+const CLEAN = { status: 0, stderr: '' };
+
+function quit(members) {
+  for (const { child } of members) child.stdin.end();
+  return Promise.all(members.map(({ ended }) => ended));
+}
+
+test('examples/cluster-kv loses a member, which has everything when it is back', async () => {
+  const { folder, ports, start } = await clusterKv();
   const [first, ...others] = ports.map(start);
   await say(first, 'set colour green', 'colour is set');
   first.child.kill('SIGKILL');
@@ -91,10 +103,28 @@ test('examples/cluster-kv loses a member, which has everything when it is back',
   await say(others[1], 'set colour blue', 'colour is set');
   const again = start(ports[0]);
   await say(again, 'get colour', 'colour is blue');
-  const members = [...others, again];
-  for (const { child } of members) child.stdin.end();
-  expect(await Promise.all(members.map(({ ended }) => ended))).toMatchObject(
-    members.map(() => ({ status: 0, stderr: '' })));
+  expect(await quit([...others, again])).toMatchObject([CLEAN, CLEAN, CLEAN]);
+  rmSync(folder, { recursive: true });
+});
+
+test('examples/cluster-kv outlives what Raft retains', { tags: ['long'] }, async () => {
+  const { folder, ports: [late, ...ports], start } = await clusterKv();
+  const before = ports.map(start);
+  await say(before[0], 'set colour green', 'colour is set');
+  // Past two snapshots, and the entries that trail them.
+  before[0].child.stdin.write(`set ballast ${'x'.repeat(900_000)}\n`.repeat(120));
+  await say(before[0], 'set shape round', 'shape is set');
+  expect(await quit(before)).toMatchObject([CLEAN, CLEAN]);
+  const again = ports.map(start);
+  await say(again[1], 'get colour', 'colour is green');
+  expect(await start(late).ended)
+    .toMatchObject({ status: 1, stderr: expect.stringMatching(/^\d+ is too far behind: .*\n$/) });
+  const valuesOf = (port) => join(folder, 'cluster-kv', port, 'values.json');
+  copyFileSync(valuesOf(ports[0]), valuesOf(late));
+  const mended = start(late);
+  await say(mended, 'get colour', 'colour is green');
+  await say(mended, 'get shape', 'shape is round');
+  expect(await quit([...again, mended])).toMatchObject([CLEAN, CLEAN, CLEAN]);
   rmSync(folder, { recursive: true });
 });
 

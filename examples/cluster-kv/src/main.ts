@@ -1,24 +1,28 @@
 /** One member. Arguments: its port, and the ports of all members, the same on each. */
 import { createInterface } from 'node:readline';
-import { raft } from '@ganglion/distribution';
+import { DistributionError, raft } from '@ganglion/distribution';
 import { nodeRuntime, nodeStorage, wsTransport } from '@ganglion/runtime';
 import { Store } from './store.js';
 
 const [own = '7421', all = '7421,7422,7423'] = process.argv.slice(2);
 const address = (port: string): string => `ws://127.0.0.1:${port}`;
 const { clock, timers, random } = nodeRuntime();
+const storage = nodeStorage({ root: `cluster-kv/${own}` });
 
 const consensus = await raft({
   id: own,
   address: address(own),
   addressOf: address,
   founders: all.split(','),
-  storage: nodeStorage({ root: `cluster-kv/${own}` }),
   transport: wsTransport(),
-  clock, timers, random,
+  storage, clock, timers, random,
 });
-const store = new Store(consensus);
-const applying = store.run();
+const store = new Store(consensus, storage);
+const applying = store.run().catch((error: unknown) => {
+  if (!(error instanceof DistributionError && error.code === 'DISTRIBUTION_COMPACTED')) throw error;
+  console.error(`${own} is too far behind: copy another member's values.json to ${storage.place}`);
+  process.exit(1);
+});
 
 console.log('set KEY VALUE, get KEY');
 for await (const line of createInterface({ input: process.stdin })) {

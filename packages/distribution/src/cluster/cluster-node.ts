@@ -163,12 +163,11 @@ export class ClusterNode implements Cluster {
 
   /** Resolves when the node is a member. @param endMs until when it may take */
   async enter(endMs: number): Promise<void> {
-    const { consensus } = this.#parts;
     this.#tick();
     const entered = this.#comeback.wait(endMs);
     if (this.#self !== undefined) this.#comeback.resolve();
     // Once the log has ended, a read says why.
-    this.#log.follow(consensus).then(() => consensus.read())
+    this.#log.follow(this.#parts.consensus).then(() => this.#parts.consensus.read())
       .catch((error: unknown) => this.#fail(error as Error));
     await entered.catch((error: unknown) => {
       this.#timer?.cancel(); // who waits for another's registry does not hear of the log's end

@@ -37,10 +37,12 @@ export class Store {
       this.#saveIfDue(command.length);
     }
     await this.#saving;
+    await this.#save();
   }
 
   /** Resolves when a majority has it on disk. */
   async set(key: string, value: string): Promise<void> {
+    await this.#saving; // or sets could outrun it by more than is retained
     await this.#reach(await this.#consensus.propose(encode([key, value])));
   }
 
@@ -62,8 +64,11 @@ export class Store {
       ++this.#unsaved.commands >= SAVE_AFTER.commands;
     if (!isDue || this.#saving !== undefined) return;
     this.#unsaved = { commands: 0, bytes: 0 };
-    this.#saving = this.#storage.replace(FILE, encode([this.#applied, [...this.#values]]))
-      .finally(() => (this.#saving = undefined));
+    this.#saving = this.#save().finally(() => (this.#saving = undefined));
+  }
+
+  #save(): Promise<void> {
+    return this.#storage.replace(FILE, encode([this.#applied, [...this.#values]]));
   }
 
   async #reach(index: number): Promise<void> {

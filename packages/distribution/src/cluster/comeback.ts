@@ -111,7 +111,8 @@ export class Comeback {
     const remembered = seedList.remembered.map(withoutLogin);
     const known = remembered.length === 0 ? '' : `; it knew members at ${remembered.join(', ')}`;
     const what = swim.activeCount > 1
-      ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join${last}`
+      ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join` +
+        `${last}; it waits for most of the members that ran last, not for those that had left`
       : `no other member of the cluster ${cluster} has answered within ${waitedMs} ms; ` +
         `${asked}${known}${last}; the storage of ${id} belongs to that cluster, so it founds ` +
         'none, and waits for the members that ran last';

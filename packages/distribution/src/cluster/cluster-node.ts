@@ -15,7 +15,6 @@ import type { SwimNode } from '../membership/swim-node.js';
 import { voterCount } from '../raft/members.js';
 import { ADDRESSES_MAX } from './address-book.js';
 import { Admission } from './admission.js';
-import { atMost } from './at-most.js';
 import { Caretaker } from './caretaker.js';
 import type { Cluster } from './cluster.js';
 import { Comeback } from './comeback.js';
@@ -25,6 +24,7 @@ import { Farewell } from './farewell.js';
 import { Leavers } from './leavers.js';
 import { LoadBoard } from './load-board.js';
 import { LoadReporter } from './load-reporter.js';
+import { firstMeeting } from './meeting.js';
 import type { ClusterMessage, RegistryDigest, RegistrySnapshot } from './messages.js';
 import type { ClusterNodeParts } from './node-parts.js';
 import type { RegisteredNode, RegistryChange } from './registry.js';
@@ -163,32 +163,19 @@ export class ClusterNode implements Cluster {
 
   /** Resolves when the node is a member. @param endMs until when it may take */
   async enter(endMs: number): Promise<void> {
+    const { consensus, options } = this.#parts;
     this.#tick();
     const entered = this.#comeback.wait(endMs);
     if (this.#self !== undefined) this.#comeback.resolve();
     // Once the log has ended, a read says why.
-    this.#log.follow(this.#parts.consensus).then(() => this.#parts.consensus.read())
+    this.#log.follow(consensus).then(() => consensus.read())
       .catch((error: unknown) => this.#fail(error as Error));
     await entered.catch((error: unknown) => {
       this.#timer?.cancel(); // who waits for another's registry does not hear of the log's end
       throw error;
     });
-    await this.#meetMembers();
+    await firstMeeting(this, this.#log.registry, options, endMs);
     if (this.#stopping !== undefined) throw await this.ended; // by itself, so with a reason
-  }
-
-  /** The log may name them before gossip does. Those that are dead cost one probe's time. */
-  async #meetMembers(): Promise<void> {
-    if (this.#hasMetAll) return;
-    const { timers, timings } = this.#parts.options;
-    const { promise: met, resolve } = Promise.withResolvers<void>();
-    const stop = this.onChange(() => this.#hasMetAll && resolve());
-    await atMost(timers, timings.probeIntervalMs, Promise.race([met, this.ended]));
-    stop();
-  }
-
-  get #hasMetAll(): boolean {
-    return this.#roll.list.length >= this.#log.registry.size;
   }
 
   /** No connection could be made. */
@@ -266,7 +253,7 @@ export class ClusterNode implements Cluster {
     const nowMs = clock.monotonicMs();
     this.#timer = timers.after(timings.gossipIntervalMs, () => this.#tick());
     this.#act(() => swim.tick(nowMs));
-    const seeds = this.#search.due(nowMs, this.#hasMetAll);
+    const seeds = this.#search.due(nowMs, this.#roll.list.length >= this.#log.registry.size);
     if (seeds !== undefined) this.#act(() => swim.join(seeds));
     if (nowMs >= this.#nextAskMs) {
       this.#nextAskMs = nowMs + ASK_MS;

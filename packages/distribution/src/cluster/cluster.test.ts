@@ -303,6 +303,18 @@ it('a node that has joined knows the members at once', async () => {
   }
 });
 
+it('a node waits for no member that gossip has forgotten, once it has met another', async () => {
+  const machines = new ClusterMachines({ timings: swimPresets.wan });
+  await started(['a', 'b', 'c'], machines);
+  const { clock } = machines.time;
+  await Promise.all([...'abc'].map((id) => machines.crash(id)));
+  const [a] = await machines.pass(Promise.all([machines.join('a'), machines.join('b')]));
+  const readyMs = machines.join('d').then(() => clock.monotonicMs());
+  await machines.until(() => a.nodes().some(({ id }) => id === 'd'));
+  const seenMs = clock.monotonicMs();
+  expect(await machines.pass(readyMs) - seenMs).toBeLessThan(100);
+});
+
 it('a node is reached where it says', async () => {
   const { machines, nodes: [a] } = await started(['a']);
   // Nobody listens there: others hear of the address, and what goes there is lost.

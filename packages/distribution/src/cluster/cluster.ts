@@ -281,8 +281,8 @@ async function enter(options: ResolvedClusterOptions, ends: Ends): Promise<Clust
 
 /**
  * Resolves when this process is a member of the cluster: it founds one, joins one, or comes back to
- * its own, as its storage, `discovery` and `bootstrap` say. By then `nodes()` has the other
- * members, but for those that gossip has not told of within `probeIntervalMs`.
+ * its own, as its storage, `discovery` and `bootstrap` say. By then `nodes()` has the members
+ * that gossip has told of, for which a node that has met none waits three of its rounds.
  *
  * @throws DistributionError DISTRIBUTION_OPTION_INVALID, DISTRIBUTION_STORAGE_IN_USE,
  *   DISTRIBUTION_NODE_CORRUPT; DISTRIBUTION_CLUSTER_UNREACHABLE if nobody is found in `joinMs`;

@@ -9,7 +9,7 @@
  * RAFT-LEADER-3: entries are kept from a follower for a tick at most (thrift.ts), and never so many
  *   that a snapshot could take their place.
  * RAFT-LEADER-4: who steps down of its own accord has its heir stand at once (§3.10, §4.2.2). It
- *   does not wait for that one's log: if the heir loses, the others stand when they would have.
+ *   does not wait for that one's log: if the heir loses, the others wait as after any election.
  */
 import { DistributionError } from '../errors.js';
 import { requireBytes, requireText } from '../options.js';

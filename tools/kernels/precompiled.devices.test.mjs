@@ -140,9 +140,10 @@ test('of two compilers, that of the driver\'s major version is taken', () => {
 
 test('a dry run has the limits and features of the driver\'s own device', () => {
   const driver = native(WITH_COMPILER).cuda;
-  const { name, driver: version, memoryBytes, bufferBytes } = driver.devices()[0];
+  const [own] = driver.devices();
+  const { name, driver: version, busId, memoryBytes, bufferBytes } = own;
   const [dry] = dryDriver('sm_90').devices();
-  expect({ ...dry, name, driver: version, memoryBytes, bufferBytes }).toEqual(driver.devices()[0]);
+  expect({ ...dry, name, driver: version, busId, memoryBytes, bufferBytes }).toEqual(own);
 });
 
 const count = async (...given) => (await compile('sm_80', ...given)).compiled;

@@ -1,6 +1,6 @@
 /** The examples are run, not only compiled. */
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -83,7 +83,8 @@ async function clusterKv() {
     [process.execPath, inRoot('examples', 'cluster-kv', 'dist', 'main.js'), port, ports.join(',')],
     { cwd: folder },
   );
-  return { folder, ports, start };
+  const valuesOf = (port) => join(folder, 'cluster-kv', port, 'values.json');
+  return { folder, ports, start, valuesOf };
 }
 
 const CLEAN = { status: 0, stderr: '' };
@@ -94,7 +95,7 @@ function quit(members) {
 }
 
 test('examples/cluster-kv loses a member, which has everything when it is back', async () => {
-  const { folder, ports, start } = await clusterKv();
+  const { folder, ports, start, valuesOf } = await clusterKv();
   const [first, ...others] = ports.map(start);
   await say(first, 'set colour green', 'colour is set');
   first.child.kill('SIGKILL');
@@ -104,11 +105,12 @@ test('examples/cluster-kv loses a member, which has everything when it is back',
   const again = start(ports[0]);
   await say(again, 'get colour', 'colour is blue');
   expect(await quit([...others, again])).toMatchObject([CLEAN, CLEAN, CLEAN]);
+  expect(JSON.parse(readFileSync(valuesOf(ports[0]), 'utf8'))).toEqual([2, [['colour', 'blue']]]);
   rmSync(folder, { recursive: true });
 });
 
 test('examples/cluster-kv outlives what Raft retains', { tags: ['long'] }, async () => {
-  const { folder, ports: [late, ...ports], start } = await clusterKv();
+  const { folder, ports: [late, ...ports], start, valuesOf } = await clusterKv();
   const before = ports.map(start);
   await say(before[0], 'set colour green', 'colour is set');
   // Past two snapshots, and the entries that trail them.
@@ -119,7 +121,6 @@ test('examples/cluster-kv outlives what Raft retains', { tags: ['long'] }, async
   await say(again[1], 'get colour', 'colour is green');
   expect(await start(late).ended)
     .toMatchObject({ status: 1, stderr: expect.stringMatching(/^\d+ is too far behind: .*\n$/) });
-  const valuesOf = (port) => join(folder, 'cluster-kv', port, 'values.json');
   copyFileSync(valuesOf(ports[0]), valuesOf(late));
   const mended = start(late);
   await say(mended, 'get colour', 'colour is green');

@@ -149,6 +149,16 @@ describe('nodeThreads', () => {
     expect(stdout).toBe('printed by a thread');
   });
 
+  it.each([
+    ['its line', ['--input-type=module', '--max-old-space-size=512'], ''],
+    ['its environment', [], '--input-type=module'],
+  ])('starts in a process with --input-type in %s', async (_where, flags, NODE_OPTIONS) => {
+    const program = `import '${new URL('print-from-thread.js', ENTRY).href}'`;
+    const { stdout } = await promisify(execFile)(
+      process.execPath, [...flags, '--eval', program], { env: { NODE_OPTIONS } });
+    expect(stdout).toBe('printed by a thread');
+  });
+
   it('drops nothing of another stream that is taken off the output', async () => {
     const options = { name: 'any', entry: new URL('data:text/javascript,'), data: undefined };
     await new Promise((onExit, onError) =>

@@ -40,9 +40,19 @@ function outlive(target: Writable, source: Readable): void {
   target.off('unpipe', dropOutput).on('unpipe', dropOutput);
 }
 
+/**
+ * Threads inherit `--input-type`, under which Node begins with no file. Their flags cannot be
+ * listed without it: a list is refused for those of V8.
+ */
+function beginningOf(entry: URL): URL {
+  const flags = [...process.execArgv, process.env.NODE_OPTIONS ?? ''];
+  if (!flags.some((flag) => /--input[-_]type/.test(flag))) return entry;
+  return new URL(`data:text/javascript,import ${encodeURIComponent(JSON.stringify(entry.href))}`);
+}
+
 function start(options: ThreadOptions, handler: ThreadHandler): Thread {
   const { name, entry, data, stackMiB, heapMiB, youngHeapMiB } = resolveThreadOptions(options);
-  const worker = new Worker(entry, {
+  const worker = new Worker(beginningOf(entry), {
     name,
     workerData: data,
     resourceLimits: {

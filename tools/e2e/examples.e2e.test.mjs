@@ -1,6 +1,6 @@
 /** The examples are run, not only compiled. */
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -110,7 +110,7 @@ test('examples/cluster-kv loses a member, which has everything when it is back',
 });
 
 test('examples/cluster-kv outlives what Raft retains', { tags: ['long'] }, async () => {
-  const { folder, ports: [late, ...ports], start, valuesOf } = await clusterKv();
+  const { folder, ports: [late, ...ports], start } = await clusterKv();
   const before = ports.map(start);
   await say(before[0], 'set colour green', 'colour is set');
   // Past two snapshots, and the entries that trail them.
@@ -119,9 +119,6 @@ test('examples/cluster-kv outlives what Raft retains', { tags: ['long'] }, async
   expect(await quit(before)).toMatchObject([CLEAN, CLEAN]);
   const again = ports.map(start);
   await say(again[1], 'get colour', 'colour is green');
-  expect(await start(late).ended)
-    .toMatchObject({ status: 1, stderr: expect.stringMatching(/^\d+ is too far behind: .*\n$/) });
-  copyFileSync(valuesOf(ports[0]), valuesOf(late));
   const mended = start(late);
   await say(mended, 'get colour', 'colour is green');
   await say(mended, 'get shape', 'shape is round');

@@ -1,6 +1,6 @@
 /** One member. Arguments: its port, and the ports of all members, the same on each. */
 import { createInterface } from 'node:readline';
-import { DistributionError, raft } from '@ganglion/distribution';
+import { raft } from '@ganglion/distribution';
 import { nodeRuntime, nodeStorage, wsTransport } from '@ganglion/runtime';
 import { Store } from './store.js';
 
@@ -18,11 +18,7 @@ const consensus = await raft({
   storage, clock, timers, random,
 });
 const store = new Store(consensus, storage);
-const applying = store.run().catch((error: unknown) => {
-  if (!(error instanceof DistributionError && error.code === 'DISTRIBUTION_COMPACTED')) throw error;
-  console.error(`${own} is too far behind: copy another member's values.json to ${storage.place}`);
-  process.exit(1);
-});
+const applying = store.run();
 
 console.log('set KEY VALUE, get KEY');
 for await (const line of createInterface({ input: process.stdin })) {

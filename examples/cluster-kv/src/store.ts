@@ -1,13 +1,8 @@
 /** A key-value store that every member of a group computes from the commands they agree on. */
-import type { Consensus } from '@ganglion/distribution';
+import type { Consensus, DistributionError } from '@ganglion/distribution';
 import type { Storage } from '@ganglion/runtime/contract';
-
-const FILE = 'values.json';
-/** An eighth of the commands that `raft()` retains: a start reads on from the last save. */
-const SAVE_AFTER = { commands: 8_192, bytes: 2 ** 20 };
-
-const encode = (data: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(data));
-const decode = (bytes: Uint8Array): unknown => JSON.parse(new TextDecoder().decode(bytes));
+import { decode, encode, fetchSnapshot, partsOf } from './commands.js';
+import type { Command, Snapshot } from './commands.js';
 
 export class Store {
   readonly #consensus: Consensus;
@@ -15,7 +10,7 @@ export class Store {
   #values = new Map<string, string>();
   #applied = 0;
   #waiting: (() => void)[] = [];
-  #unsaved = { commands: 0, bytes: 0 };
+  #unsavedBytes = 0;
   #saving: Promise<void> | undefined;
 
   constructor(consensus: Consensus, storage: Storage) {
@@ -25,25 +20,20 @@ export class Store {
 
   /** Applies what is committed, until the consensus stops. */
   async run(): Promise<void> {
-    const saved = await this.#storage.read(FILE);
-    if (saved !== undefined) {
-      const [index, entries] = decode(saved) as [number, [string, string][]];
-      this.#values = new Map(entries);
-      this.#advance(index);
-    }
-    for await (const { index, command } of this.#consensus.committed(this.#applied + 1)) {
-      this.#values.set(...decode(command) as [string, string]);
-      this.#advance(index);
-      this.#saveIfDue(command.length);
-    }
+    const saved = await this.#storage.read('values.json');
+    const recover = async (error: DistributionError): Promise<void> => {
+      if (error.code === 'DISTRIBUTION_STOPPED') return;
+      if (error.code !== 'DISTRIBUTION_COMPACTED') throw error;
+      await fetchSnapshot(this.#consensus).then((got) => got && this.#follow(got)).catch(recover);
+    };
+    await this.#follow(saved ? decode(saved) : [0, []]).catch(recover);
     await this.#saving;
     await this.#save();
   }
 
   /** Resolves when a majority has it on disk. */
   async set(key: string, value: string): Promise<void> {
-    await this.#saving; // or sets could outrun it by more than is retained
-    await this.#reach(await this.#consensus.propose(encode([key, value])));
+    await this.#propose([{ kind: 'set', key, value }]);
   }
 
   /** Sees every `set` that resolved before, on any member. */
@@ -53,22 +43,36 @@ export class Store {
     return this.#values.get(key);
   }
 
-  #advance(index: number): void {
-    this.#applied = index;
-    for (const resume of this.#waiting.splice(0)) resume();
+  async #follow([from, entries]: Snapshot): Promise<void> {
+    this.#values = new Map(entries);
+    this.#advance(from, Infinity); // so that what was fetched is saved at once
+    for await (const { index, command: bytes } of this.#consensus.committed(from + 1)) {
+      const command = decode<Command>(bytes);
+      if (command.kind === 'set') this.#values.set(command.key, command.value);
+      // If this fails, the other member asks again.
+      if (command.kind === 'want') this.#propose(partsOf(index, this.#values)).catch(() => {});
+      this.#advance(index, bytes.length);
+    }
   }
 
-  /** Commands go on meanwhile: a reader that waits for its disk could fall too far behind. */
-  #saveIfDue(bytes: number): void {
-    const isDue = (this.#unsaved.bytes += bytes) >= SAVE_AFTER.bytes ||
-      ++this.#unsaved.commands >= SAVE_AFTER.commands;
-    if (!isDue || this.#saving !== undefined) return;
-    this.#unsaved = { commands: 0, bytes: 0 };
+  /** Saves after an eighth of what `raft()` retains, 8 MiB or 65,536 commands, and reads on. */
+  #advance(index: number, bytes: number): void {
+    this.#applied = index;
+    for (const resume of this.#waiting.splice(0)) resume();
+    if ((this.#unsavedBytes += Math.max(bytes, 128)) < 2 ** 20 || this.#saving) return;
+    this.#unsavedBytes = 0;
     this.#saving = this.#save().finally(() => (this.#saving = undefined));
   }
 
   #save(): Promise<void> {
-    return this.#storage.replace(FILE, encode([this.#applied, [...this.#values]]));
+    return this.#storage.replace('values.json', encode([this.#applied, [...this.#values]]));
+  }
+
+  async #propose(commands: readonly Command[]): Promise<void> {
+    for (const command of commands) {
+      await this.#saving; // or the log could outrun the save by more than is retained
+      await this.#reach(await this.#consensus.propose(encode(command)));
+    }
   }
 
   async #reach(index: number): Promise<void> {

@@ -63,6 +63,21 @@ test('APP_NODE_ENDED: three commands make a cluster; one leaves, one is frozen o
   expect(await a.ended).toMatchObject({ status: 0 });
 });
 
+test('CLUSTER-C5: a node says who leads, and when nobody does', LONG, async () => {
+  place = makeFolder();
+  const [first, second] = await freeAddresses(2);
+  const a = await start('a', first, '--found');
+  const b = await start('b', second, '--join', first);
+  await b.waitForOutput('stdout', 'leader     a leads\n');
+  a.child.kill('SIGSTOP');
+  await b.waitForOutput('stdout', 'leader     no node leads the cluster: joins, failovers and ');
+  a.child.kill('SIGCONT');
+  await b.waitForOutput('stdout', 'a is alive\n');
+  a.child.kill('SIGINT');
+  await b.waitForOutput('stdout', 'leader     b leads\n');
+  expect(await a.ended).toMatchObject({ status: 0, stderr: '' });
+});
+
 test('what is wrong with a line is one sentence', LONG, async () => {
   place = makeFolder();
   const [port] = await freePorts(1);

@@ -17,8 +17,8 @@ export type { GpuRef } from './contract/gpu-ref.js';
 export type { LetterHandler, ReturnedLetter } from './contract/letters.js';
 export type { ClusterNameRegistry, NameRegistry, WhenRegisteredOptions } from './contract/names.js';
 export type {
-  ActorCluster, ClusterSeat, JoinSeat, Neighbour, NodeReport, SeatComponents, SeatEvent,
-  SeatHandler,
+  ActorCluster, ClusterSeat, ClusterStatus, JoinSeat, Neighbour, NodeReport, SeatComponents,
+  SeatEvent, SeatHandler, SeatStatus,
 } from './contract/cluster.js';
 export type { ActorId, ActorRef } from './contract/ref.js';
 export type { DownEvent, ExitNews, Relating, RelationHandlers } from './contract/relations.js';

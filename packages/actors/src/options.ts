@@ -213,6 +213,10 @@ export function describeEvent(event: SystemEvent): string | undefined {
       return `worker ${event.worker} is not bound to CPU ${event.cpu}: ${event.text}`;
     case 'node':
       return event.state === 'alive' ? undefined : `node ${event.node} is ${event.state}`;
+    case 'leader':
+      return event.node === undefined
+        ? 'no node leads the cluster: joins, failovers and new names wait for a majority'
+        : undefined;
     case 'refused':
       return `a connection was closed: ${event.reason} (${event.connections} so far)` +
         (event.peer === undefined ? '' : `, with ${event.peer}`);

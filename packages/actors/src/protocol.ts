@@ -3,7 +3,7 @@
  * file.
  */
 import type { ArenaMemory, HostArena } from '@ganglion/memory/contract';
-import type { Neighbour, NodeReport } from './contract/cluster.js';
+import type { ClusterStatus, Neighbour, NodeReport } from './contract/cluster.js';
 import type { ExportName } from './contract/scheduling.js';
 import type { ExitReason } from './contract/behaviour.js';
 import type { ChildPolicy, Strategy, SupervisorPolicy } from './contract/supervision.js';
@@ -203,7 +203,11 @@ export type FromControl =
   | { readonly kind: 'event'; readonly event: SystemEvent }
   /** A node is new, or its state is. */
   | { readonly kind: 'neighbour'; readonly neighbour: Neighbour }
-  | { readonly kind: 'reports'; readonly reports: readonly NodeReport[] }
+  | {
+      readonly kind: 'reports';
+      readonly reports: readonly NodeReport[];
+      readonly status: ClusterStatus;
+    }
   /** `leave` is done, or why it is not. */
   | { readonly kind: 'left'; readonly refusal: string | undefined }
   /** The thread is of no use any more. The code is that of an error that has ended it. */

@@ -48,6 +48,17 @@ test('actors of two systems reach each other over sockets', async () => {
   expect(sum.id.node).toBeGreaterThan(0);
 });
 
+test('a system sees itself from its start on, and soon who leads', async () => {
+  const [a, b] = systems as [ActorSystem, ActorSystem];
+  expect(b.clusterStatus()).toMatchObject({ self: { id: 'b' }, lossesMax: 0 });
+  expect(a.clusterStatus()).toMatchObject({ self: { id: 'a' }, leader: 'a', role: 'leader' });
+  await expect.poll(() => b.clusterStatus(), { timeout: 10_000 }).toMatchObject({
+    leader: 'a', role: 'learner', self: { load: { memoryUsage: expect.any(Number) } },
+  });
+  await using alone = await createActorSystem({ workers: 1 });
+  expect(alone.clusterStatus()).toBeUndefined();
+});
+
 test('an option that would have no effect is refused', () => {
   const [a] = systems as [ActorSystem];
   const sharded = (options: unknown) => () => a.sharded('sums', Sum as never, options as never);

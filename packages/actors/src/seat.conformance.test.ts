@@ -3,7 +3,7 @@ import { joinCluster, seeds } from '@ganglion/distribution';
 import { seededRandom } from '@ganglion/runtime';
 import { SimulatedHost, SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
 import { describe, expect, it } from 'vitest';
-import type { ClusterSeat, SeatHandler } from './contract/cluster.js';
+import type { ClusterSeat, SeatHandler, SeatStatus } from './contract/cluster.js';
 import { seatIn } from './remote/seat.js';
 import { seatConformance } from './testing/index.js';
 import type { SeatGroup, SeatSubject } from './testing/index.js';
@@ -84,6 +84,23 @@ function faulty(fault: Fault): SeatSubject {
   };
   return { open, refuses: false };
 }
+
+it.each<[string, (seat: ClusterSeat) => Partial<SeatStatus>, string]>([
+  ['takes itself for the leader', ({ id }) => ({ leader: id }), 'all name the same'],
+  ['names a leader that has left', () => ({ leader: 'a' }), 'all name the same'],
+  ['has the wrong role', () => ({ role: 'leader' }), 'it alone has the role'],
+])('SEAT-5: a seat that %s is found', async (_name, fault, sentence) => {
+  const open = async (): Promise<SeatGroup> => {
+    const group = await stepped();
+    for (const seat of group.seats) {
+      const status = seat.status.bind(seat);
+      seat.status = () => ({ ...status(), ...fault(seat) });
+    }
+    return group;
+  };
+  const rule = seatConformance.find(({ name }) => name.startsWith('SEAT-5'));
+  await expect(rule?.run({ open, refuses: false })).rejects.toThrow(sentence);
+});
 
 const twice = <Of extends unknown[]>(call: (...of: Of) => void) => (...of: Of): void => {
   call(...of);

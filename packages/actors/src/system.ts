@@ -6,6 +6,7 @@ import { controlDataOf, sizesOf } from './control-data.js';
 import type {
   AnyBehaviour, ExitRequest, SingletonArguments, SpawnArguments, SpawnOptions,
 } from './contract/behaviour.js';
+import type { ClusterStatus } from './contract/cluster.js';
 import type { ActorInfo, SystemStats } from './contract/inspection.js';
 import type {
   ActorSystem, ActorSystemOptions, Reservation, ResolvedActorSystemOptions,
@@ -246,6 +247,10 @@ class MainSystem implements ActorSystem {
     return this.#nodes.all;
   }
 
+  clusterStatus(): ClusterStatus | undefined {
+    return this.#nodes.status;
+  }
+
   async leave(): Promise<void> {
     this.#checkRunning();
     await new Promise<void>((resolve, reject) => {
@@ -317,7 +322,7 @@ class MainSystem implements ActorSystem {
         this.options.onEvent(this.#nodes.meet(message.neighbour));
         return;
       case 'reports':
-        this.#nodes.note(message.reports);
+        this.#nodes.note(message);
         return;
       case 'left':
         for (const left of this.#onLeft.splice(0)) left(message.refusal === undefined

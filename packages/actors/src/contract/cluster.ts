@@ -7,8 +7,11 @@
  * SEAT-3: a node is `gone` once and for good; its number is not another's while anybody may know
  *   it.
  * SEAT-4: a node's frames come when this one knows it: from `neighbours`, or `changed` has told.
+ * SEAT-5: nodes that reach each other come to name the same one of them as their leader.
  */
-import type { ClusterNode, Lease, NodeLoad } from '@ganglion/distribution/contract';
+import type {
+  ClusterNode, ConsensusStatus, Lease, NodeLoad,
+} from '@ganglion/distribution/contract';
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
 import type { ExportName } from './scheduling.js';
 
@@ -28,6 +31,19 @@ export interface Neighbour {
 export interface NodeReport extends Omit<ClusterNode, 'load'> {
   /** Undefined, and `gpus` is empty, until the node's first figures are here. */
   readonly load: NodeLoad | undefined;
+}
+
+/** Who decides on members and leases, as one node sees it. */
+export interface SeatStatus extends Pick<ConsensusStatus, 'role'> {
+  /** Undefined just after a start, during an election, and while no majority is in reach. */
+  readonly leader: string | undefined;
+  /** Nodes that may be lost while the others still decide, if all run now (CLUSTER-C5). */
+  readonly lossesMax: number;
+}
+
+/** A node's own place in its cluster. */
+export interface ClusterStatus extends SeatStatus {
+  readonly self: NodeReport;
 }
 
 /** Where attachments are while they leave and arrive. */
@@ -76,6 +92,7 @@ export interface ClusterSeat {
   neighbours(): readonly Neighbour[];
   /** Of this node and its neighbours. */
   reports(): readonly NodeReport[];
+  status(): SeatStatus;
   /**
    * Queues a frame, whose bytes must not change after, and bytes that go with it. Throws when too
    * much waits for the node; the frame was not taken then.

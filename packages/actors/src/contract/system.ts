@@ -4,7 +4,7 @@ import type {
   AnyBehaviour, ExitReason, ExitRequest, SingletonArguments, SpawnArguments,
 } from './behaviour.js';
 import type { BufferAllocator } from './buffers.js';
-import type { Neighbour, NodeReport, SeatEvent } from './cluster.js';
+import type { ClusterStatus, Neighbour, NodeReport, SeatEvent } from './cluster.js';
 import type { ActorInfo, DeadLetterCause, SystemStats } from './inspection.js';
 import type { ClusterNameRegistry, NameRegistry } from './names.js';
 import type { ActorRef } from './ref.js';
@@ -72,6 +72,8 @@ export type SystemEvent =
       readonly node: string;
       readonly state: 'alive' | 'suspect' | 'gone';
     }
+  /** Who leads the cluster, at first and when that changes; undefined if none has for a second. */
+  | { readonly kind: 'leader'; readonly node: string | undefined }
   /**
    * A node sent what cannot be handled, or there was no room for a message that came back. At most
    * once a second.
@@ -256,6 +258,11 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    * are renewed once a second, so a new node has none at first.
    */
   nodes(): readonly (Neighbour & Partial<NodeReport>)[];
+  /**
+   * This node's own report, and who decides; undefined without a cluster. It is renewed once a
+   * second: for people and health checks. What must be exact takes a singleton.
+   */
+  clusterStatus(): ClusterStatus | undefined;
   /**
    * Leaves the cluster for good, and stops. The others know at once that its actors have ended.
    * Mail that was sent to them before gets there first, for as long as `askTimeoutMs`; mail for a

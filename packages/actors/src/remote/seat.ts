@@ -4,7 +4,7 @@ import { links } from '@ganglion/distribution/links';
 import type { Links } from '@ganglion/distribution/links';
 import type { Timer } from '@ganglion/runtime/contract';
 import type {
-  ClusterSeat, Neighbour, NodeReport, SeatComponents, SeatHandler,
+  ClusterSeat, Neighbour, NodeReport, SeatComponents, SeatHandler, SeatStatus,
 } from '../contract/cluster.js';
 import { ActorsError } from '../errors.js';
 import { refusalsOf, reportRefusals } from './refusal-reports.js';
@@ -82,6 +82,12 @@ class MemberSeat implements ClusterSeat {
 
   reports(): readonly NodeReport[] {
     return this.#cluster.nodes();
+  }
+
+  status(): SeatStatus {
+    const { consensus, lossesMax } = this.#cluster;
+    const { role, leader } = consensus.status();
+    return { role, leader, lossesMax };
   }
 
   send(to: string, frame: Uint8Array, attachment?: Uint8Array): void {

@@ -52,6 +52,15 @@ async function leave(scene: SeatScene, node: SeatNotes): Promise<void> {
   await scene.until('it is gone', () => others.every((other) => other.knowsGone(number)));
 }
 
+async function leaderOf(scene: SeatScene, nodes: readonly SeatNotes[]): Promise<SeatNotes> {
+  const named = (): SeatNotes | undefined =>
+    nodes.find(({ seat: { id } }) => nodes.every(({ seat }) => seat.status().leader === id));
+  await scene.until('all name the same one of them as leader', () => named() !== undefined);
+  const leading = nodes.filter(({ seat }) => seat.status().role === 'leader');
+  assert(leading.length === 1 && leading[0] === named(), 'it alone has the role of the leader');
+  return leading[0] as SeatNotes;
+}
+
 type Play = (scene: SeatScene, ...nodes: SeatScene['nodes']) => Promise<void>;
 
 /** @param taken how many of the seats are taken before it begins */
@@ -158,6 +167,12 @@ const ofNodes: readonly ConformanceCase<SeatSubject>[] = [
       const reported = seat.reports().map(({ id }) => id);
       assert.deepEqual(reported.toSorted(), seats.map(({ id }) => id).toSorted());
     }
+  }),
+
+  seatCase('SEAT-5: all name one leader, and another when that has left', async (scene, ...all) => {
+    const first = await leaderOf(scene, all);
+    await leave(scene, first);
+    await leaderOf(scene, all.filter((node) => node !== first));
   }),
 
   seatCase('SEAT-3: a node that leaves is gone once, and for good', async (scene, a, b, c) => {

@@ -1,7 +1,9 @@
 /** The seats of a stepped cluster. Links are lists here: frames arrive when they are told to. */
 import type { Lease } from '@ganglion/distribution/contract';
 import type { VirtualTime } from '@ganglion/runtime/testing';
-import type { ClusterSeat, Neighbour, NodeReport, SeatHandler } from '../contract/cluster.js';
+import type {
+  ClusterSeat, Neighbour, NodeReport, SeatHandler, SeatStatus,
+} from '../contract/cluster.js';
 import { PlainEnd } from './end.js';
 import type { SteppedEnd } from './end.js';
 import { SteppedLeases } from './stepped-leases.js';
@@ -53,6 +55,13 @@ export class SteppedSeat implements ClusterSeat, Claimant {
   reports(): readonly NodeReport[] {
     return this.#seats.map(({ id, figures }) =>
       ({ id, address: id, lastHeartbeatMs: 0, phiScore: 0, ...figures }));
+  }
+
+  status(): SeatStatus {
+    const members = this.#seats.filter(({ state }) => state !== 'gone');
+    const leader = this.isAlive ? members.find(({ isAlive }) => isAlive)?.id : undefined;
+    const role = leader === this.id ? 'leader' : 'follower';
+    return { role, leader, lossesMax: members.length - 1 };
   }
 
   send(to: string, frame: Uint8Array, attachment?: Uint8Array): void {

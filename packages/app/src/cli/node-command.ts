@@ -14,9 +14,6 @@ import type { NodeArguments } from './node-arguments.js';
 import { ExitStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 
-/** CLUSTER-C5. */
-const TOO_FEW = 'it takes three nodes to survive the loss of any one';
-
 /** For what a script does after it has stopped its node, outside of its `start`. */
 const LINGER_MS = 3_000;
 
@@ -54,8 +51,17 @@ function tell(terminal: Terminal, event: SystemEvent): void {
     terminal.labelled('node', `${event.node} is ${event.state}`, colour);
     return;
   }
+  if (event.kind === 'leader' && event.node !== undefined)
+    terminal.labelled('leader', `${event.node} leads`, 'green');
   const text = describeEvent(event);
   if (text !== undefined) terminal.labelled(event.kind, text, 'yellow');
+}
+
+/** CLUSTER-C5. An etcd decides without the nodes, so one of them is enough to go on. */
+function tellIfTooFew(terminal: Terminal, system: ActorSystem, hasEtcd: boolean): void {
+  const [word, count] = hasEtcd ? ['two', 2] : ['three', 3];
+  if (system.nodes().length + 1 < count)
+    terminal.labelled('cluster', `it takes ${word} nodes to survive the loss of any one`, 'yellow');
 }
 
 /**
@@ -129,7 +135,7 @@ export async function runNode(
   interrupt ??= interrupted(end.signal);
   const stop = Promise.race([interrupt, system.stopping.then(() => 'stopping' as const)]);
   terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
-  if (system.nodes().length < 2) terminal.labelled('cluster', TOO_FEW, 'yellow');
+  tellIfTooFew(terminal, system, options.consensus !== undefined);
   const ending = windingUp(terminal);
   try {
     const started = Promise.resolve(start?.(system, id, ending.signal)).catch((error: unknown) => {

@@ -11,13 +11,22 @@
  *   would be one in between.
  * CARETAKER-4: a leader that has left goes on with all this while it waits for an heir. It does not
  *   remove the last member, who would come back to a cluster that has ended.
+ * CARETAKER-5: a consensus from outside keeps a leader that is cut off from most members. One that
+ *   hears fewer than half waits before it removes them, and the first of those who hear more than
+ *   half remove a silent leader meanwhile. Who hears a majority again waits as a new leader does.
  */
 import type { Consensus, MemberChange } from '../contract.js';
 import type { SwimTimings } from '../membership/options.js';
 import { suspicionTimeoutMs } from '../membership/scales.js';
 import type { RegisteredNode, Registry, RegistryCommand } from './registry.js';
 
+/** Members of a majority that propose the removal of a leader; not all have met it. */
+const CHALLENGERS = 3;
+/** Suspicions' times for which an outnumbered leader waits, from its first removal that is due. */
+const OUTNUMBERED_SUSPICIONS = 2;
+
 export interface CaretakerParts {
+  readonly id: string;
   readonly consensus: Consensus;
   readonly registry: Registry;
   /** Whether the registry has all that this node knows to be committed. */
@@ -33,7 +42,7 @@ export interface CaretakerParts {
   readonly isMet: (node: RegisteredNode) => boolean;
   readonly unmetMs: number;
   readonly timings: Pick<SwimTimings, 'suspicionFactor' | 'probeIntervalMs'>;
-  /** Of the group; the other nodes are observers. */
+  /** Of the group; the other nodes are observers. Infinity with a consensus from outside. */
   readonly votersMax: number;
 }
 
@@ -46,32 +55,76 @@ export class Caretaker {
   #unmet = new Map<string, number>();
   /** From when on this leader removes members. */
   #removesMs: number | undefined;
+  /** Since when this leader is outnumbered, and from when on another member removes a leader. */
+  #outnumberedMs: number | undefined;
+  #challengesMs = 0;
   readonly #underWay = new Set<Work>();
 
   constructor(parts: CaretakerParts) {
     this.#parts = parts;
   }
 
-  /** Begins what there is to do, if this node leads. */
+  /** Begins what there is to do. */
   tick(nowMs: number): void {
-    const { consensus, registry, propose, forget, isCurrent, timings } = this.#parts;
-    if (consensus.status().role !== 'leader') {
-      this.#unmet.clear();
-      this.#removesMs = undefined;
+    const { consensus, registry, timings } = this.#parts;
+    const suspicionMs =
+      suspicionTimeoutMs(timings.suspicionFactor, registry.size, timings.probeIntervalMs);
+    if (consensus.status().role === 'leader') {
+      this.#lead(nowMs, this.#removalsBeginMs(nowMs, suspicionMs));
       return;
     }
-    this.#removesMs ??=
-      nowMs + suspicionTimeoutMs(timings.suspicionFactor, registry.size, timings.probeIntervalMs);
+    this.#unmet.clear();
+    this.#removesMs = undefined;
+    this.#outnumberedMs = undefined;
+    this.#challenge(nowMs, suspicionMs);
+  }
+
+  /** Those who answer, while a consensus from outside could decide against most members. */
+  #side(): readonly RegisteredNode[] | undefined {
+    const { registry, isAlive, due, votersMax } = this.#parts;
+    if (votersMax !== Infinity || due.size === 0) return undefined;
+    return registry.nodes().filter(({ id }) => isAlive(id));
+  }
+
+  /** See CARETAKER-1 and -5. */
+  #removalsBeginMs(nowMs: number, suspicionMs: number): number {
+    this.#removesMs ??= nowMs + suspicionMs;
+    const isOutnumbered = 2 * (this.#side()?.length ?? Infinity) < this.#parts.registry.size;
+    this.#outnumberedMs = isOutnumbered ? this.#outnumberedMs ?? nowMs : undefined;
+    if (this.#outnumberedMs === undefined) return this.#removesMs;
+    const endMs = this.#outnumberedMs + OUTNUMBERED_SUSPICIONS * suspicionMs;
+    return this.#removesMs = Math.max(this.#removesMs, Math.min(nowMs + suspicionMs, endMs));
+  }
+
+  /** See CARETAKER-5. */
+  #challenge(nowMs: number, suspicionMs: number): void {
+    const { id, consensus, registry, isCurrent } = this.#parts;
+    const side = this.#side();
+    if (side === undefined) return;
+    if (2 * side.length <= registry.size) this.#challengesMs = nowMs + suspicionMs;
+    const leader = registry.node(consensus.status().leader ?? '');
+    if (leader === undefined || nowMs < this.#challengesMs || this.#underWay.has('duty')) return;
+    const isChallenger = side.slice(0, CHALLENGERS).some((node) => node.id === id);
+    if (isChallenger && isCurrent() && this.#isSilent(leader, nowMs)) this.#remove(leader, nowMs);
+  }
+
+  #remove(silent: RegisteredNode, nowMs: number): void {
+    const { consensus, propose } = this.#parts;
+    const { id, boot } = silent;
+    this.#do(consensus.read().then(async () => {
+      // Who was frozen itself has led until now, and may have found a message meanwhile.
+      if (this.#isSilent(silent, nowMs)) await propose({ kind: 'remove', id, boot });
+    }));
+  }
+
+  #lead(nowMs: number, removesMs: number): void {
+    const { consensus, forget, isCurrent } = this.#parts;
     const silent = this.#silent(nowMs);
     if (this.#underWay.has('duty') || !isCurrent()) return;
     const change = this.#change();
-    if (silent !== undefined && nowMs >= this.#removesMs) {
-      this.#do(consensus.read().then(async () => {
-        // Who was frozen itself has led until now, and may have found a message meanwhile.
-        const { id, boot } = silent;
-        if (this.#isSilent(silent, nowMs)) await propose({ kind: 'remove', id, boot });
-      }));
-    } else if (this.#strangers().length > 0 && nowMs >= this.#removesMs) {
+    if (silent !== undefined && nowMs >= removesMs) {
+      this.#remove(silent, nowMs);
+    } else if (this.#strangers().length > 0 && nowMs >= removesMs) {
       this.#do(consensus.read().then(() => {
         if (isCurrent()) for (const id of this.#strangers()) forget(id);
       }));

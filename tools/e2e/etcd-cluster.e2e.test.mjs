@@ -10,9 +10,11 @@ import { freePorts } from './free-ports.mjs';
 const isAbsent = !capabilities(inRoot()).includes('etcd');
 const { clock, timers, random } = nodeRuntime();
 const load = { cpuUsage: 0, memoryUsage: 0, gpuUsage: [], networkBandwidth: 0 };
+const LONG = { tags: ['long'] };
 const running = new Set();
 /** By address: what a node finds again. */
 const storages = new Map();
+const warnings = [];
 let servers;
 
 beforeAll(async () => {
@@ -22,6 +24,7 @@ afterAll(() => servers?.stop());
 afterEach(async () => {
   await Promise.all([...running].map((node) => node.stop()));
   running.clear();
+  warnings.length = 0;
 });
 
 async function join(id, addresses, { prefix = '/shop', ...options } = {}) {
@@ -40,7 +43,7 @@ async function join(id, addresses, { prefix = '/shop', ...options } = {}) {
     quorumMs: 1_000,
     consensus: ({ cluster, founders }) => etcd({
       id, founders, prefix: `${prefix}/${cluster}`, endpoints: servers.endpoints, clock, timers,
-      leaseMs: 1_500,
+      leaseMs: 1_500, warn: (text) => warnings.push(`${id}: ${text}`),
     }),
     clock, timers, random, ...options,
   });
@@ -48,12 +51,23 @@ async function join(id, addresses, { prefix = '/shop', ...options } = {}) {
   return node;
 }
 
-async function started() {
+/** Sends nothing to an address while that is cut off. */
+function dropping(transport, isCutOff) {
+  const connect = async (address, handler) => {
+    const connection = await transport.connect(address, handler);
+    const send = connection.send.bind(connection);
+    connection.send = (...frame) => (isCutOff(address) ? undefined : send(...frame));
+    return connection;
+  };
+  return { ...transport, connect };
+}
+
+async function started(optionsOf = () => ({})) {
   const ports = await freePorts(3);
   const ids = ['a', 'b', 'c'];
   const addresses = Object.fromEntries(ids.map((id, n) => [id, `ws://127.0.0.1:${ports[n]}`]));
   const nodes = [];
-  for (const id of ids) nodes.push(await join(id, addresses));
+  for (const id of ids) nodes.push(await join(id, addresses, optionsOf(id, addresses)));
   await expect.poll(() => nodes.map((node) => node.consensus.members().join('')))
     .toEqual(['abc', 'abc', 'abc']);
   return { nodes, addresses };
@@ -73,6 +87,19 @@ describe.skipIf(isAbsent)('CLUSTER-C7: joinCluster() over etcd()', () => {
     expect(c.registry.index).toBeGreaterThan(3);
   });
 
+  it('CARETAKER-5: a leader that reaches etcd alone is removed, not the others', LONG, async () => {
+    let isCut = false;
+    const { nodes: [a, b, c] } = await started((id, addresses) => ({
+      transport: dropping(wsTransport(), (to) => isCut && (id === 'a' || to === addresses.a)),
+    }));
+    expect(b.consensus.status().leader).toBe('a');
+    isCut = true;
+    expect((await Promise.race([a, b, c].map(({ ended }) => ended))).message)
+      .toContain('has removed a');
+    await expect.poll(() => c.consensus.members(), { timeout: 30_000 }).toEqual(['b', 'c']);
+    expect(c.nodes().map(({ id }) => id)).toEqual(['b', 'c']);
+  });
+
   it('CLUSTER-C1: the founder founds no second group where it finds none', async () => {
     const { nodes: [a], addresses } = await started();
     await a.stop();
@@ -87,8 +114,13 @@ describe.skipIf(isAbsent)('CLUSTER-C7: joinCluster() over etcd()', () => {
     await expect(b.consensus.propose(Uint8Array.of(1))).rejects.toMatchObject({
       code: 'DISTRIBUTION_NO_QUORUM',
     });
+    await expect.poll(() => warnings, { timeout: 30_000 })
+      .toContainEqual(expect.stringMatching(/^b: .* no session .*ECONNREFUSED/));
+    await expect(b.consensus.read()).rejects.toThrow('etcd is out of reach');
     await servers.start(0);
     await vi.waitFor(() => b.consensus.read(), { timeout: 30_000 });
+    await expect.poll(() => warnings, { timeout: 30_000 })
+      .toContain('b: this node has a session in etcd again');
     expect(a.nodes().map(({ id }) => id)).toEqual(['a', 'b', 'c']);
     await b.leave();
     await c.stop();

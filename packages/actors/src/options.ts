@@ -215,7 +215,7 @@ export function describeEvent(event: SystemEvent): string | undefined {
       return event.state === 'alive' ? undefined : `node ${event.node} is ${event.state}`;
     case 'leader':
       return event.node === undefined
-        ? 'no node leads the cluster: joins, failovers and new names wait for a majority'
+        ? 'no node leads the cluster: joins, failovers and new names wait'
         : undefined;
     case 'refused':
       return `a connection was closed: ${event.reason} (${event.connections} so far)` +

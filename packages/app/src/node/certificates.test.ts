@@ -6,6 +6,7 @@ import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 
 import { requireAccepted, warnOfExpiry } from './certificates.js';
+import { etcd } from './consensus.js';
 import type { TlsFiles } from './credentials.js';
 import { makePart } from './part.js';
 import type { PartContext } from './part.js';
@@ -135,4 +136,17 @@ it('a clock that is set back before the start is named, once each time', () => {
     'it begins on Jan  1 00:00:00 2020 GMT, and this machine\'s time is 2019-01-01T00:00:00.000Z';
   expect(toldAt([member], ['2019', '2018', '2030', '2019']))
     .toEqual([early, '', expect.stringContaining('in date after all'), early]);
+});
+
+async function toldOfEtcdAt(date: string): Promise<readonly string[]> {
+  const { context, warnings } = nodeAt(date);
+  await makePart(etcd({ endpoints: ['https://e:1'], tls: FILES }), { ...context, id: 'a' });
+  return warnings;
+}
+
+it('the certificate for etcd has its dates looked at too', async () => {
+  expect(await toldOfEtcdAt('2030')).toEqual([]);
+  expect(await toldOfEtcdAt('2119'))
+    .toEqual([expect.stringMatching(/^the etcd certificate of CN=member ends on Jan/)]);
+  await expect(toldOfEtcdAt('2121')).rejects.toThrow('the etcd certificate of CN=member is valid');
 });

@@ -17,6 +17,7 @@ const PEM = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]+-----END \1---
 const LOOK_MS = 10_000;
 /** Of a certificate's life, at its end. */
 const WARNED_PART = 0.1;
+const [NODES, ETCDS] = ['certificate', 'etcd certificate'];
 const USAGES = 'it needs both usages, serverAuth and clientAuth, and its signers that of a CA';
 
 /** @throws AppError APP_OPTION_INVALID */
@@ -59,10 +60,10 @@ function pathOf(
 }
 
 /** @throws AppError APP_OPTION_INVALID */
-function requireInDate(chain: readonly X509Certificate[], wallMs: number): void {
+function requireInDate(chain: readonly X509Certificate[], wallMs: number, what = NODES): void {
   for (const { subject, validFrom, validTo } of chain) {
     if (wallMs >= Date.parse(validFrom) && wallMs <= Date.parse(validTo)) continue;
-    const whose = `the certificate of ${inOneLine(subject)}`;
+    const whose = `the ${what} of ${inOneLine(subject)}`;
     throw invalid(`${whose} is valid from ${validFrom} to ${validTo}, and not now`);
   }
 }
@@ -119,6 +120,7 @@ type Standing = 'early' | 'valid' | 'ending' | 'ended';
 export function warnOfExpiry(
   chain: readonly X509Certificate[],
   { clock, timers, warn }: Pick<PartContext, 'clock' | 'timers' | 'warn'>,
+  what: string = NODES,
 ): void {
   const { subject, validFrom, validTo } = chain.reduce((first, next) =>
     (Date.parse(next.validTo) < Date.parse(first.validTo) ? next : first));
@@ -131,14 +133,14 @@ export function warnOfExpiry(
     if (nowMs < Date.parse(own.validFrom)) return 'early';
     return nowMs >= soonMs ? 'ending' : 'valid';
   };
-  const whose = `the certificate of ${inOneLine(subject)}`;
+  const whose = `the ${what} of ${inOneLine(subject)}`;
   const remedy = 'start this node again with a new one';
   const textsAt = (nowMs: number): Record<Standing, string> => {
     const time = `this machine's time is ${new Date(nowMs).toISOString()}`;
     return {
-      early: `the certificate of ${inOneLine(own.subject)} is not valid yet, ` +
+      early: `the ${what} of ${inOneLine(own.subject)} is not valid yet, ` +
         `and new connections fail: it begins on ${own.validFrom}, and ${time}`,
-      valid: `the certificates of this node are in date after all: ${time}`,
+      valid: `the ${what}s of this node are in date after all: ${time}`,
       ending: `${whose} ends on ${validTo}: ${remedy} before`,
       ended: `${whose} has ended on ${validTo}, and every new connection fails: ${remedy}; ${time}`,
     };
@@ -150,4 +152,18 @@ export function warnOfExpiry(
     timers.after(LOOK_MS, () => look(standing));
   };
   look('valid');
+}
+
+/**
+ * The dates of the certificate that etcd is shown; who may have signed it, only etcd knows.
+ * @throws AppError APP_OPTION_INVALID
+ */
+export function watchEtcdCertificate(
+  pem: string,
+  node: Pick<PartContext, 'clock' | 'timers' | 'warn'>,
+): void {
+  const own = certificatesIn(ETCDS, pem).slice(0, 1);
+  if (own.length === 0) throw invalid(`the ${ETCDS} file has no certificate`);
+  requireInDate(own, node.clock.wallMs(), ETCDS);
+  warnOfExpiry(own, node, ETCDS);
 }

@@ -2,6 +2,7 @@
 import { etcd as connect, etcdDefaults, resolveEtcdOptions } from '@ganglion/distribution';
 import type { ClusterOptions, EtcdTls } from '@ganglion/distribution';
 
+import { watchEtcdCertificate } from './certificates.js';
 import { readCredential, TLS_FILES } from './credentials.js';
 import type { TlsFiles } from './credentials.js';
 import { nodePart } from './part.js';
@@ -43,15 +44,17 @@ async function tlsOf(files: Partial<TlsFiles>): Promise<EtcdTls> {
 
 /** An etcd cluster. */
 export const etcd: PartFactory<'consensus', EtcdPartOptions> =
-  nodePart('consensus', import.meta.url, 'etcd', async (options, { id, clock, timers }) => {
+  nodePart('consensus', import.meta.url, 'etcd', async (options, node) => {
+    const { id, clock, timers, warn } = node;
     const { prefix = etcdDefaults.prefix, tls, passwordFile, ...rest } = options;
     // Now: `consensus` is called when the node has joined, or founded, a cluster.
     const resolved = resolveEtcdOptions({
-      ...rest, id, clock, timers, founders: [], prefix: `${prefix}/${ANY_CLUSTER}`,
+      ...rest, id, clock, timers, warn, founders: [], prefix: `${prefix}/${ANY_CLUSTER}`,
       ...(tls !== undefined && { tls: await tlsOf(tls) }),
       ...(passwordFile !== undefined &&
         { password: await readCredential('etcd password', passwordFile) }),
     });
+    if (resolved.tls?.cert !== undefined) watchEtcdCertificate(String(resolved.tls.cert), node);
     return {
       consensus: ({ cluster, founders }) =>
         connect({ ...resolved, founders, prefix: `${prefix}/${cluster}` }),

@@ -102,17 +102,18 @@ export class Comeback {
         `after ${waitedMs} ms the consensus of ${id} has no group of the cluster ${cluster}: ` +
         'is it the one that all its nodes have had?');
     }
-    if (this.#isBesideGroup) {
-      return new DistributionError('DISTRIBUTION_NO_QUORUM',
-        `after ${waitedMs} ms no leader of the cluster ${cluster} has taken ${id} into its group`);
-    }
     const last = this.#failure === undefined ? '' : `; last: ${textOf(this.#failure)}`;
+    if (this.#isBesideGroup) {
+      return new DistributionError('DISTRIBUTION_NO_QUORUM', `after ${waitedMs} ms no leader of ` +
+        `the cluster ${cluster} has taken ${id} into its group${last}`);
+    }
+    const needed = options.consensus === undefined ? 'most' : 'one';
     const asked = discovery.name === NO_SEEDS ? 'it has no seeds' : `asked: ${seedList.account}`;
     const remembered = seedList.remembered.map(withoutLogin);
     const known = remembered.length === 0 ? '' : `; it knew members at ${remembered.join(', ')}`;
     const what = swim.activeCount > 1
       ? `the cluster ${cluster} had no leader for ${waitedMs} ms who could let ${id} join` +
-        `${last}; it waits for most of the members that ran last, not for those that had left`
+        `${last}; it waits for ${needed} of the members that ran last, not for those that had left`
       : `no other member of the cluster ${cluster} has answered within ${waitedMs} ms; ` +
         `${asked}${known}${last}; the storage of ${id} belongs to that cluster, so it founds ` +
         'none, and waits for the members that ran last';

@@ -75,8 +75,9 @@ class QuorumBound extends ConsensusFacade {
     const { leader, role } = this.status();
     if (leader !== undefined) this.#ledMs = nowMs;
     if (nowMs - this.#ledMs >= quorumMs) {
+      const who = this.name === 'raft' ? 'a majority of the voters' : this.name;
       this.endCalls(new DistributionError('DISTRIBUTION_NO_QUORUM',
-        `there has been no leader for ${quorumMs} ms: a majority of the voters is out of reach; ` +
+        `there has been no leader for ${quorumMs} ms: ${who} is out of reach; ` +
         'whether the call takes effect later is unknown'));
     } else if (role !== 'leader' && this.pending > 0) this.#try(nowMs);
     if (this.pending > 0) this.#timer = timers.after(quorumMs / LOOKS, () => this.#look());

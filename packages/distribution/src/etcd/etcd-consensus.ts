@@ -63,6 +63,8 @@ class EtcdConsensus implements Consensus {
       gateway, clock, leaseMs,
       granted: () => this.#changed(),
       refused: (reason) => this.#writer.refuse(reason),
+      // A stop ends the requests that are under way.
+      warn: (text) => this.#stopped ?? options.warn?.(text),
     });
     // No longer, since the time for a start must outlast the turns of other nodes.
     const turnMsMax = Math.max(TURN_MS, Math.min(requestMs, leaseMs));

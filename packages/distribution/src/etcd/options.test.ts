@@ -27,6 +27,7 @@ it.each<[object, string]>([
   [{ user: 'ada' }, 'user and password go together, and one of them is missing'],
   [{ user: 'ada', password: 123_456 }, 'user and password must be texts'],
   [{ tls: { cert: 'cert.pem' } }, 'tls has no PEM texts that fit together'],
+  [{ warn: 'stderr' }, 'warn must be a function'],
   [{ tls: { ca: '' } }, 'tls has no PEM texts that fit together'],
   [
     { tls: {}, endpoints: ['https://a:1', 'http://b:1'] },

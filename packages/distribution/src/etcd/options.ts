@@ -83,9 +83,16 @@ export interface EtcdOptions {
    * @default 65536
    */
   readonly pendingMax?: number;
+  /**
+   * Told in one sentence, with the last endpoint and its failure, when this member's session has
+   * lapsed and cannot be renewed; and when it has one again. Must not throw.
+   * @default nobody is
+   */
+  readonly warn?: (text: string) => void;
 }
 
-type Parts = 'id' | 'endpoints' | 'founders' | 'clock' | 'timers' | 'tls' | 'user' | 'password';
+type WithoutDefault = 'tls' | 'user' | 'password' | 'warn';
+type Parts = 'id' | 'endpoints' | 'founders' | 'clock' | 'timers' | WithoutDefault;
 
 export const etcdDefaults: Readonly<Required<Omit<EtcdOptions, Parts>>> = Object.freeze({
   prefix: '/ganglion',
@@ -101,11 +108,10 @@ export const etcdDefaults: Readonly<Required<Omit<EtcdOptions, Parts>>> = Object
 
 /** With their defaults. */
 export type ResolvedEtcdOptions =
-  Readonly<Required<Omit<EtcdOptions, 'tls' | 'user' | 'password'>>> &
-  Pick<EtcdOptions, 'tls' | 'user' | 'password'>;
+  Readonly<Required<Omit<EtcdOptions, WithoutDefault>>> & Pick<EtcdOptions, WithoutDefault>;
 
 const PARTS = [
-  'id', 'endpoints', 'founders', 'clock', 'timers', 'tls', 'user', 'password',
+  'id', 'endpoints', 'founders', 'clock', 'timers', 'tls', 'user', 'password', 'warn',
 ] as const satisfies readonly Parts[];
 
 function requireEndpoint(endpoint: string): void {
@@ -158,6 +164,8 @@ export function resolveEtcdOptions(options: EtcdOptions): ResolvedEtcdOptions {
   for (const endpoint of endpoints) requireEndpoint(endpoint);
   requireText('prefix', resolved.prefix, 1_024);
   requireLogin(resolved);
+  if (resolved.warn !== undefined && typeof resolved.warn !== 'function')
+    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'warn must be a function');
   if (resolved.tls !== undefined) requireTls(resolved.tls, endpoints);
   requireInteger('retryMs', retryMs, { min: 1, max: 60_000 });
   requireInteger('requestMs', resolved.requestMs, { min: 1, max: 600_000 });

@@ -22,8 +22,10 @@ function session(delayMs: number) {
       return { kind: 'done', body: { ID: `${etcd.asked.length}`, ...kept } as Body };
     },
   };
+  const warnings: string[] = [];
   const made = new Session({
     gateway, clock, leaseMs: LEASE_MS, granted: () => undefined, refused: () => undefined,
+    warn: (text) => warnings.push(text),
   });
   const pass = async (ms: number): Promise<void> => {
     for (let passed = 0; passed < ms; passed += 100) {
@@ -31,7 +33,7 @@ function session(delayMs: number) {
       await run(100);
     }
   };
-  return { etcd, gateway, silent, made, pass };
+  return { etcd, gateway, silent, made, pass, warnings };
 }
 
 it('CLUSTER-C6: is valid from the question on, for less than etcd keeps it', async () => {
@@ -44,6 +46,26 @@ it('CLUSTER-C6: is valid from the question on, for less than etcd keeps it', asy
   expect(made.grant?.isValid).toBe(true);
   await pass(100);
   expect(made.grant?.isValid).toBe(false);
+});
+
+it('SESSION-2: tells once that it has lapsed, and once that it is back', async () => {
+  const { etcd, pass, warnings } = session(0);
+  const outage = async (ms: number): Promise<void> => {
+    etcd.isLost = true;
+    await pass(ms);
+    etcd.isLost = false;
+    await pass(LEASE_MS);
+  };
+  await outage(2 * LEASE_MS); // before the first grant
+  await outage(LEASE_MS / 2);
+  expect(warnings).toEqual([]);
+  await outage(3 * LEASE_MS);
+  await outage(2 * LEASE_MS);
+  const told = [
+    'this node has no session in etcd, so it holds no lease and its calls wait; 0: x',
+    'this node has a session in etcd again',
+  ];
+  expect(warnings).toEqual([...told, ...told]);
 });
 
 it('is renewed three times in its length', async () => {

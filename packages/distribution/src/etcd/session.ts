@@ -5,9 +5,11 @@
  * keeps it one and a half times as long from the moment at which it answered.
  * SESSION-1: a renewal that is late goes to the next endpoint as well, so that a lease outlasts the
  *   silence of etcd's leader and of a member that waits for it. The first to answer is kept.
+ * SESSION-2: people are told once when a request fails and no grant is valid, and once when one is
+ *   valid again. Before the first grant the start fails instead.
  */
 import type { Clock } from '@ganglion/runtime/contract';
-import type { Gateway } from './gateway.js';
+import type { Answer, Gateway } from './gateway.js';
 
 /** Renewals in the length of a lease, and what etcd adds to that length. */
 const RENEWALS = 3;
@@ -51,6 +53,7 @@ export interface SessionOptions {
   readonly granted: () => void;
   /** etcd refuses a grant, in these words; it is asked for again. */
   readonly refused: (reason: string) => void;
+  readonly warn: (text: string) => void;
 }
 
 /** See the file's header. */
@@ -59,6 +62,7 @@ export class Session {
   #grant: Grant | undefined;
   #boot: string | undefined;
   #renewedMs = 0;
+  #hasWarned = false;
   /** The latest request, until it has ended. */
   #request: { readonly endpoint: string; readonly sinceMs: number } | undefined;
 
@@ -111,12 +115,28 @@ export class Session {
     if (isFirst && this.#request !== request) gateway.prefer(request.endpoint);
     if (isFirst || this.#request === request) this.#request = undefined;
     if (isFirst) this.#renewedMs = nowMs;
+    if (!this.#hasWarned || this.#grant?.isValid !== true) return;
+    this.#hasWarned = false;
+    this.#options.warn('this node has a session in etcd again');
+  }
+
+  /** See SESSION-2. */
+  async #call<Body>(path: string, body: object): Promise<Answer<Body>> {
+    const { gateway, warn } = this.#options;
+    const { endpoint } = gateway;
+    const answer = await gateway.call<Body>(path, body);
+    const isLapsed = this.#boot !== undefined && this.#grant?.isValid !== true;
+    if (answer.kind === 'done' || !isLapsed || this.#hasWarned) return answer;
+    this.#hasWarned = true;
+    warn('this node has no session in etcd, so it holds no lease and its calls wait; ' +
+      `${endpoint}: ${answer.reason}`);
+    return answer;
   }
 
   async #ask(untilMs: number): Promise<boolean> {
-    const { gateway, clock, leaseMs, granted, refused } = this.#options;
+    const { clock, leaseMs, granted, refused } = this.#options;
     const seconds = Math.ceil(leaseMs * EXPIRY / 1_000);
-    const answer = await gateway.call<{ ID: string }>('/v3/lease/grant', { TTL: String(seconds) });
+    const answer = await this.#call<{ ID: string }>('/v3/lease/grant', { TTL: String(seconds) });
     if (answer.kind === 'refused') refused(answer.reason);
     if (answer.kind !== 'done') return false;
     const grant = new Grant(answer.body.ID, clock);
@@ -129,7 +149,7 @@ export class Session {
 
   async #keep(grant: Grant, untilMs: number): Promise<boolean> {
     type Kept = { readonly result: { readonly TTL?: string } };
-    const answer = await this.#options.gateway.call<Kept>('/v3/lease/keepalive', { ID: grant.id });
+    const answer = await this.#call<Kept>('/v3/lease/keepalive', { ID: grant.id });
     if (answer.kind !== 'done') return false;
     // Without a time to live it is gone.
     if (answer.body.result.TTL === undefined || this.#grant !== grant) {

@@ -16,8 +16,11 @@ export function partsOf(at: number, values: ReadonlyMap<string, string>): readon
 
 /** Undefined if the consensus stops first. It asks again now and then: who answers may die. */
 export async function fetchSnapshot(consensus: Consensus): Promise<Snapshot | undefined> {
-  const from = await consensus.propose(encode({ kind: 'want' }));
-  using _ = setInterval(() => consensus.propose(encode({ kind: 'want' })).catch(() => {}), 10_000);
+  const ask = (): Promise<number> => consensus.propose(encode({ kind: 'want' }));
+  const from = await ask();
+  let asking: Promise<unknown> | undefined;
+  const askAgain = (): unknown => asking ??= ask().catch(() => {}).then(() => (asking = undefined));
+  using _ = setInterval(askAgain, 10_000);
   const [later, answers] = [new Map<string, string>(), {} as Record<number, string[]>];
   for await (const { index, command: bytes } of consensus.committed(from)) {
     const command = decode<Command>(bytes);

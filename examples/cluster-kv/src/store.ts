@@ -23,7 +23,7 @@ export class Store {
     const saved = await this.#storage.read('values.json');
     const recover = async (error: DistributionError): Promise<void> => {
       if (error.code === 'DISTRIBUTION_STOPPED') return;
-      if (error.code !== 'DISTRIBUTION_COMPACTED') throw error;
+      if (!/_(COMPACTED|OUTCOME_UNKNOWN)$/.test(error.code)) throw error;
       await fetchSnapshot(this.#consensus).then((got) => got && this.#follow(got)).catch(recover);
     };
     await this.#follow(saved ? decode(saved) : [0, []]).catch(recover);

@@ -92,6 +92,7 @@ test('CLUSTER-C6, CLUSTER-NAME-3: who leaves hands over a tree and frees a name'
   expect(await total.ask.get()).toBe(3);
   await expect(b.registerInCluster('total', other)).rejects.toThrow('is another actor');
   await Promise.all([a.leave(), a.leave()]);
+  expect(a.clusterStatus()).toBeUndefined();
   expect(await far.ask.get()).toBe(5);
   await b.registerInCluster('total', other);
   expect(await total.ask.get()).toBe(4);

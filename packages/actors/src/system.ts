@@ -248,7 +248,7 @@ class MainSystem implements ActorSystem {
   }
 
   clusterStatus(): ClusterStatus | undefined {
-    return this.#nodes.status;
+    return this.#state === 'stopped' ? undefined : this.#nodes.status;
   }
 
   async leave(): Promise<void> {

@@ -33,9 +33,9 @@ export interface NodeReport extends Omit<ClusterNode, 'load'> {
   readonly load: NodeLoad | undefined;
 }
 
-/** Who decides on members and leases, as one node sees it. */
+/** Who decides on members and leases. A node that has just joined may not know that yet. */
 export interface SeatStatus extends Pick<ConsensusStatus, 'role'> {
-  /** Undefined just after a start, during an election, and while no majority is in reach. */
+  /** Undefined during an election, and while no majority is in reach. */
   readonly leader: string | undefined;
   /** Nodes that may be lost while the others still decide, if all run now (CLUSTER-C5). */
   readonly lossesMax: number;

@@ -259,8 +259,8 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    */
   nodes(): readonly (Neighbour & Partial<NodeReport>)[];
   /**
-   * This node's own report, and who decides; undefined without a cluster. It is renewed once a
-   * second: for people and health checks. What must be exact takes a singleton.
+   * This node's own report, and who decides; undefined without a cluster, and once it has stopped.
+   * Renewed once a second, for people and health checks: what must be exact takes a singleton.
    */
   clusterStatus(): ClusterStatus | undefined;
   /**

@@ -157,6 +157,14 @@ test('ACTORS_OPTION_INVALID: a node that cannot have a seat frees its storage', 
   expect(await lock).toMatchObject({ kind: 'taken' });
 });
 
+test('a leader that is no member is not named', async () => {
+  const { a } = await seats('a', 'b');
+  const status = a.member.consensus.status();
+  expect(a.seat.status()).toEqual({ role: 'leader', leader: 'a', lossesMax: 0 });
+  a.member.consensus.status = () => ({ ...status, role: 'follower', leader: 'removed' });
+  expect(a.seat.status().leader).toBeUndefined();
+});
+
 test('CONSENSUS-6: who has given up its wait for a lease is passed over', async () => {
   const { time, a, b } = await seats('a', 'b');
   const first = a.seat.lease('one');

@@ -87,7 +87,9 @@ class MemberSeat implements ClusterSeat {
   status(): SeatStatus {
     const { consensus, lossesMax } = this.#cluster;
     const { role, leader } = consensus.status();
-    return { role, leader, lossesMax };
+    // In an etcd, one that was removed leads until its session has ended.
+    const isMember = this.#cluster.nodes().some(({ id }) => id === leader);
+    return { role, leader: isMember ? leader : undefined, lossesMax };
   }
 
   send(to: string, frame: Uint8Array, attachment?: Uint8Array): void {

@@ -1,9 +1,11 @@
-/** Partitions between nodes that all still reach a consensus from outside, such as an etcd. */
+/** Who is removed, and who stays, when nodes do not agree on who is silent. */
+import { seededRandom } from '@ganglion/runtime';
 import { expect, it, vi } from 'vitest';
 import type { ConsensusStatus, MemberChange } from '../contract.js';
-import { ClusterMachines } from '../fixtures/cluster-machines.js';
+import { ClusterMachines, started as startedWithRaft } from '../fixtures/cluster-machines.js';
 import { swimPresets } from '../membership/options.js';
 import { single } from '../single/single.js';
+import type { Cluster } from './cluster.js';
 import { ConsensusFacade } from './consensus-facade.js';
 
 vi.setConfig({ testTimeout: 30_000 });
@@ -11,14 +13,21 @@ vi.setConfig({ testTimeout: 30_000 });
 /** Nodes named by the letters, whose consensus is led by the oldest that runs, as that of etcd. */
 async function started(ids: string) {
   const log = single({ id: 'outside' });
-  const [members, running] = [new Set<string>(), new Set<string>()];
+  const [members, running] = [new Set<string>(), new Map<string, ConsensusFacade>()];
+  /** What the commands of a node wait for, and whether one that stops gives up the lead. */
+  const gates = { propose: new Map<string, unknown>(), stop: true };
   class Outside extends ConsensusFacade {
     readonly #id: string;
 
     constructor(id: string) {
       super(log);
       this.#id = id;
-      running.add(id);
+      running.set(id, this);
+    }
+
+    override async propose(command: Uint8Array): Promise<number> {
+      await gates.propose.get(this.#id);
+      return log.propose(command);
     }
 
     override members(): readonly string[] {
@@ -31,12 +40,12 @@ async function started(ids: string) {
     }
 
     override status(): ConsensusStatus {
-      const [leader] = running;
+      const [leader] = running.keys();
       return { ...log.status(), leader, role: leader === this.#id ? 'leader' : 'follower' };
     }
 
     override stop(): Promise<void> {
-      running.delete(this.#id);
+      if (gates.stop && running.get(this.#id) === this) running.delete(this.#id);
       return super.stop();
     }
   }
@@ -53,7 +62,7 @@ async function started(ids: string) {
       for (const id of side)
         for (const other of ids) if (!side.includes(other)) machines.network.cut(id, other);
   };
-  return { machines, nodes, split, running: () => [...running].join('') };
+  return { machines, nodes, split, gates, running: () => [...running.keys()].join('') };
 }
 
 it.each([
@@ -83,6 +92,15 @@ it('CARETAKER-5: a leader whose others have died removes them in the time of a l
   expect(a?.nodes().map(({ id }) => id)).toEqual(['a']);
 });
 
+it('CARETAKER-5: a dead leader is removed while its consensus still keeps it', async () => {
+  const { machines, nodes: [, b], gates } = await started('abc');
+  gates.stop = false;
+  await machines.crash('a');
+  await machines.time.run(8_000);
+  expect(b?.nodes().map(({ id }) => id)).toEqual(['b', 'c']);
+  expect([b?.consensus.members().length, b?.lossesMax]).toEqual([3, 1]);
+});
+
 it.each(['a', 'c'])('CARETAKER-5: %s stays, if it is heard soon after the others', async (last) => {
   const { machines, nodes: [, b], split, running } = await started('abc');
   split(['a', 'b', 'c']);
@@ -94,4 +112,64 @@ it.each(['a', 'c'])('CARETAKER-5: %s stays, if it is heard soon after the others
   machines.network.heal();
   await machines.time.run(60_000);
   expect(running()).toBe('abc');
+});
+
+it('CARETAKER-5: so it is with sides that have never met', async () => {
+  const { machines, nodes, split, running } = await started('abc');
+  await machines.pass(Promise.all(nodes.map((node) => node.stop())));
+  for (const id of 'abc') await machines.crash(id);
+  split(['a', 'bc']);
+  await machines.pass(Promise.all([...'abc'].map((id) => machines.join(id))));
+  await machines.time.run(120_000);
+  expect(running()).toBe('bc');
+});
+
+it('REGISTRY-5: one stays when the sides remove each other', async () => {
+  const { machines, split, gates, running } = await started('abc');
+  const healed = Promise.withResolvers<void>();
+  for (const id of 'bc') gates.propose.set(id, healed.promise);
+  split(['a', 'bc']);
+  await machines.until(() => running() === 'a');
+  healed.resolve();
+  await machines.time.run(10_000);
+  expect(running()).toBe('a');
+});
+
+it.each([...'abc'])('SECOND-OPINION-1: %s flaps, and the others stay', async (sick) => {
+  const random = seededRandom(1);
+  const healthy = 'abc'.replace(sick, '');
+  for (let round = 0; round < 10; round += 1) {
+    const { machines, split, running } = await started('abc');
+    for (let flaps = 0; flaps < 30; flaps += 1) {
+      split([sick, healthy]);
+      await machines.time.run(random.below(5_000));
+      machines.network.heal();
+      await machines.time.run(random.below(1_500));
+    }
+    expect(running().replace(sick, '')).toBe(healthy);
+  }
+});
+
+it('SECOND-OPINION-1: a leader that reaches few removes nobody whom others hear', async () => {
+  const ids = [...'abcdefghi'];
+  const { machines } = await startedWithRaft(ids, { timings: swimPresets.lan });
+  for (const far of ids.slice(4)) {
+    machines.network.cut('a', far);
+    machines.network.cut(far, 'a');
+  }
+  await machines.time.run(600_000);
+  expect(machines.events.filter(({ kind, id }) => kind === 'removed' && id !== 'a')).toEqual([]);
+});
+
+it('CARETAKER-6: voters may die one after another, faster than they are removed', async () => {
+  const { machines, nodes } =
+    await startedWithRaft([...'abcde'], { timings: swimPresets.lan, votersMax: 3 });
+  const [a] = nodes as [Cluster];
+  for (const id of ['b', 'c']) {
+    await machines.crash(id);
+    await machines.until(() => a.nodes().some((node) => node.id === id && node.state !== 'alive'));
+    await machines.time.run(1_500);
+  }
+  await machines.pass(a.consensus.read());
+  expect(a.consensus.members().toSorted()).toEqual(['a', 'd', 'e']);
 });

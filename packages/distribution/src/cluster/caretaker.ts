@@ -14,18 +14,22 @@
  * CARETAKER-5: a consensus from outside keeps a leader that is cut off from most members. One that
  *   hears fewer than half waits before it removes them, and the first of those who hear more than
  *   half remove a silent leader meanwhile. Who hears a majority again waits as a new leader does.
+ * CARETAKER-6: an observer takes the place of a member of the group as soon as that is suspect.
+ *   Until its removal others might be lost too.
  */
 import type { Consensus, MemberChange } from '../contract.js';
 import type { SwimTimings } from '../membership/options.js';
 import { suspicionTimeoutMs } from '../membership/scales.js';
-import type { RegisteredNode, Registry, RegistryCommand } from './registry.js';
+import type { NodeStart, RegisteredNode, Registry, RegistryCommand } from './registry.js';
+import { SecondOpinions } from './second-opinions.js';
+import type { SecondOpinionsParts } from './second-opinions.js';
 
 /** Members of a majority that propose the removal of a leader; not all have met it. */
 const CHALLENGERS = 3;
 /** Suspicions' times for which an outnumbered leader waits, from its first removal that is due. */
 const OUTNUMBERED_SUSPICIONS = 2;
 
-export interface CaretakerParts {
+export interface CaretakerParts extends Omit<SecondOpinionsParts, 'isGivenUp'> {
   readonly id: string;
   readonly consensus: Consensus;
   readonly registry: Registry;
@@ -39,7 +43,7 @@ export interface CaretakerParts {
   /** Removes a start from gossip, and so from `due`. */
   readonly forget: (id: string) => void;
   /** Whether gossip knows this very start of the node. */
-  readonly isMet: (node: RegisteredNode) => boolean;
+  readonly isMet: (node: NodeStart) => boolean;
   readonly unmetMs: number;
   readonly timings: Pick<SwimTimings, 'suspicionFactor' | 'probeIntervalMs'>;
   /** Of the group; the other nodes are observers. Infinity with a consensus from outside. */
@@ -50,8 +54,9 @@ type Work = 'duty' | 'handOver';
 
 /** See the file's header. One thing at a time, but for CARETAKER-4. */
 export class Caretaker {
+  readonly opinions: SecondOpinions;
   readonly #parts: CaretakerParts;
-  /** Since when this leader waits for members that nobody has met, by their boot. */
+  /** Since when this node waits for members that it has not met, by their boot. */
   #unmet = new Map<string, number>();
   /** From when on this leader removes members. */
   #removesMs: number | undefined;
@@ -62,50 +67,60 @@ export class Caretaker {
 
   constructor(parts: CaretakerParts) {
     this.#parts = parts;
+    const isGivenUp = (node: NodeStart): boolean => this.#isDue(node) || !parts.isMet(node);
+    this.opinions = new SecondOpinions({ ...parts, isGivenUp });
   }
 
   /** Begins what there is to do. */
   tick(nowMs: number): void {
-    const { consensus, registry, timings } = this.#parts;
-    const suspicionMs =
-      suspicionTimeoutMs(timings.suspicionFactor, registry.size, timings.probeIntervalMs);
-    if (consensus.status().role === 'leader') {
-      this.#lead(nowMs, this.#removalsBeginMs(nowMs, suspicionMs));
+    const { consensus, registry, timings, votersMax, isAlive } = this.#parts;
+    const { role, leader } = consensus.status();
+    const [leads, isOutside] = [role === 'leader', votersMax === Infinity];
+    if (!leads) {
+      this.#removesMs = undefined;
+      this.#outnumberedMs = undefined;
+    }
+    if (!leads && !isOutside) {
+      this.#unmet.clear();
+      this.opinions.seconded([]);
       return;
     }
-    this.#unmet.clear();
-    this.#removesMs = undefined;
-    this.#outnumberedMs = undefined;
-    this.#challenge(nowMs, suspicionMs);
-  }
-
-  /** Those who answer, while a consensus from outside could decide against most members. */
-  #side(): readonly RegisteredNode[] | undefined {
-    const { registry, isAlive, due, votersMax } = this.#parts;
-    if (votersMax !== Infinity || due.size === 0) return undefined;
-    return registry.nodes().filter(({ id }) => isAlive(id));
+    const suspicionMs =
+      suspicionTimeoutMs(timings.suspicionFactor, registry.size, timings.probeIntervalMs);
+    const silent = this.#silent(nowMs);
+    const own = leads ? silent : silent.filter(({ id }) => id === leader);
+    const [lost] = [
+      ...own.filter((node) => !this.#isDue(node)),
+      ...this.opinions.seconded(own.filter((node) => this.#isDue(node))),
+    ];
+    const isSplit = isOutside && silent.length > 0;
+    const side = isSplit ? registry.nodes().filter(({ id }) => isAlive(id)) : undefined;
+    const isOutnumbered = side !== undefined && 2 * side.length < registry.size;
+    if (leads) this.#lead(lost, nowMs, this.#removalsBeginMs(isOutnumbered, nowMs, suspicionMs));
+    else if (side !== undefined) this.#challenge(lost, side, nowMs, suspicionMs);
   }
 
   /** See CARETAKER-1 and -5. */
-  #removalsBeginMs(nowMs: number, suspicionMs: number): number {
+  #removalsBeginMs(isOutnumbered: boolean, nowMs: number, suspicionMs: number): number {
     this.#removesMs ??= nowMs + suspicionMs;
-    const isOutnumbered = 2 * (this.#side()?.length ?? Infinity) < this.#parts.registry.size;
     this.#outnumberedMs = isOutnumbered ? this.#outnumberedMs ?? nowMs : undefined;
     if (this.#outnumberedMs === undefined) return this.#removesMs;
     const endMs = this.#outnumberedMs + OUTNUMBERED_SUSPICIONS * suspicionMs;
     return this.#removesMs = Math.max(this.#removesMs, Math.min(nowMs + suspicionMs, endMs));
   }
 
-  /** See CARETAKER-5. */
-  #challenge(nowMs: number, suspicionMs: number): void {
-    const { id, consensus, registry, isCurrent } = this.#parts;
-    const side = this.#side();
-    if (side === undefined) return;
+  /** See CARETAKER-5. @param side the members that this one hears, itself included */
+  #challenge(
+    leader: RegisteredNode | undefined,
+    side: readonly RegisteredNode[],
+    nowMs: number,
+    suspicionMs: number,
+  ): void {
+    const { id, registry, isCurrent } = this.#parts;
     if (2 * side.length <= registry.size) this.#challengesMs = nowMs + suspicionMs;
-    const leader = registry.node(consensus.status().leader ?? '');
     if (leader === undefined || nowMs < this.#challengesMs || this.#underWay.has('duty')) return;
     const isChallenger = side.slice(0, CHALLENGERS).some((node) => node.id === id);
-    if (isChallenger && isCurrent() && this.#isSilent(leader, nowMs)) this.#remove(leader, nowMs);
+    if (isChallenger && isCurrent()) this.#remove(leader, nowMs);
   }
 
   #remove(silent: RegisteredNode, nowMs: number): void {
@@ -117,9 +132,8 @@ export class Caretaker {
     }));
   }
 
-  #lead(nowMs: number, removesMs: number): void {
+  #lead(silent: RegisteredNode | undefined, nowMs: number, removesMs: number): void {
     const { consensus, forget, isCurrent } = this.#parts;
-    const silent = this.#silent(nowMs);
     if (this.#underWay.has('duty') || !isCurrent()) return;
     const change = this.#change();
     if (silent !== undefined && nowMs >= removesMs) {
@@ -153,19 +167,22 @@ export class Caretaker {
     done.then(end, end);
   }
 
-  /** A member to remove. */
-  #silent(nowMs: number): RegisteredNode | undefined {
+  /** The members that this node would remove. */
+  #silent(nowMs: number): readonly RegisteredNode[] {
     const { registry, isMet } = this.#parts;
     const nodes = registry.nodes();
     const unmet = nodes.filter((node) => !isMet(node));
     this.#unmet = new Map(unmet.map(({ boot }) => [boot, this.#unmet.get(boot) ?? nowMs]));
-    return nodes.length > 1 ? nodes.find((node) => this.#isSilent(node, nowMs)) : undefined;
+    return nodes.length > 1 ? nodes.filter((node) => this.#isSilent(node, nowMs)) : [];
   }
 
   #isSilent(node: RegisteredNode, nowMs: number): boolean {
-    const { due, unmetMs } = this.#parts;
     const unmetSinceMs = this.#unmet.get(node.boot) ?? nowMs;
-    return due.get(node.id) === node.start || nowMs - unmetSinceMs >= unmetMs;
+    return this.#isDue(node) || nowMs - unmetSinceMs >= this.#parts.unmetMs;
+  }
+
+  #isDue({ id, start }: NodeStart): boolean {
+    return this.#parts.due.get(id) === start;
   }
 
   /** See CARETAKER-2. */
@@ -191,7 +208,8 @@ export class Caretaker {
       const excess = members.find((id) => !isAlive(id)) ?? members.findLast((id) => id !== leader);
       return excess === undefined ? undefined : { remove: excess };
     }
-    return members.length < votersMax ? this.#addition(members) : undefined;
+    const isWanted = members.length < votersMax || !members.every(isAlive);
+    return isWanted ? this.#addition(members) : undefined;
   }
 
   #addition(members: readonly string[]): MemberChange | undefined {

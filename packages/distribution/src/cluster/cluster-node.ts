@@ -102,8 +102,9 @@ export class ClusterNode implements Cluster {
       fail: (reason) => this.#fail(reason),
     });
     this.#caretaker = new Caretaker({
-      ...options, consensus,
+      ...options, cluster, consensus, send,
       registry: log.registry,
+      others: () => this.#others(),
       isCurrent: () => log.index >= consensus.status().committedIndex,
       propose: (command) => consensus.propose(encodeCommand(command)),
       isAlive: (id) => this.#roll.isAlive(id),
@@ -143,8 +144,9 @@ export class ClusterNode implements Cluster {
 
   get lossesMax(): number {
     const { consensus, options } = this.#parts;
-    const { length } = consensus.members();
-    return Math.max(0, options.votersMax === Infinity ? length - 1 : (voterCount(length) - 1) / 2);
+    const members = consensus.members();
+    if (options.votersMax !== Infinity) return Math.max(0, (voterCount(members.length) - 1) / 2);
+    return Math.max(0, members.filter((id) => this.#log.registry.node(id)).length - 1);
   }
 
   /**
@@ -234,6 +236,8 @@ export class ClusterNode implements Cluster {
     } else if (!('cluster' in message) || message.cluster !== cluster) return;
     else if (message.kind === 'memberCheck') this.#admission.check(message);
     else if (message.kind === 'digest') this.#check.receive(message);
+    else if (message.kind === 'dueCheck' || message.kind === 'dueToo')
+      this.#caretaker.opinions.receive(message);
     else if (message.kind === 'joined') this.#log.restore(message.snapshot);
     else if (message.kind === 'noMember' && message.boot === start.boot) this.#letGo();
     else if (message.kind === 'swim') {

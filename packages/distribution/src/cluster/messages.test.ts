@@ -27,6 +27,8 @@ const messages: readonly ClusterMessage[] = [
   { kind: 'memberCheck', cluster: 'c', node, address: 'at a', index: 4 },
   { kind: 'digest', cluster: 'c', from: 'a', address: 'at a', digest: { index: 2, hash: 'h' } },
   { kind: 'noMember', cluster: 'c', boot: 'b' },
+  { kind: 'dueCheck', cluster: 'c', address: 'at a', nodes: [node] },
+  { kind: 'dueToo', cluster: 'c', boots: ['b'] },
   { kind: 'swim', cluster: 'c', message: ping },
   { kind: 'loads', cluster: 'c', reports: [report] },
 ];

@@ -29,6 +29,8 @@ export interface LoadReport {
 
 /** Reports in one message. */
 export const REPORTS_MAX = 32;
+/** Silent members that one message asks about. */
+export const OPINIONS_MAX = 32;
 
 /** Names the members after a command of the log: equal indices have equal hashes on all nodes. */
 export interface RegistryDigest {
@@ -99,6 +101,14 @@ export type ClusterMessage =
       readonly digest: RegistryDigest;
     }
   | { readonly kind: 'noMember'; readonly cluster: string; readonly boot: string }
+  /** The sender would remove these; answered with those that the receiver would too, if any. */
+  | {
+      readonly kind: 'dueCheck';
+      readonly cluster: string;
+      readonly address: string;
+      readonly nodes: readonly NodeStart[];
+    }
+  | { readonly kind: 'dueToo'; readonly cluster: string; readonly boots: readonly string[] }
   | { readonly kind: 'swim'; readonly cluster: string; readonly message: SwimMessage }
   | {
       readonly kind: 'loads';
@@ -223,6 +233,8 @@ const messageForm = oneOf<ClusterMessage>({
   noMember: { cluster: token, boot: token },
   swim: { cluster: token, message: swim },
   loads: { cluster: token, reports: listOf(report, REPORTS_MAX) },
+  dueCheck: { cluster: token, address, nodes: listOf(node, OPINIONS_MAX) },
+  dueToo: { cluster: token, boots: listOf(token, OPINIONS_MAX) },
 });
 
 export function encodeMessage(message: ClusterMessage, to?: ByteWriter): Uint8Array {

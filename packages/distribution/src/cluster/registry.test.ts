@@ -35,13 +35,14 @@ describe('REGISTRY-2 (CLUSTER-C3): an id belongs to one disk', () => {
   it('until its node was removed', () => {
     const registry = new Registry();
     join(registry, node('a'));
+    join(registry, node('b'));
     const other = node('a', 1, 'another');
     expect(registry.refusal(other)).toMatch(/^the id a belongs to a member with another disk/);
     expect(registry.apply({ kind: 'join', ...other }, 1)).toEqual([]);
     registry.apply({ kind: 'remove', id: 'a', boot: node('a').boot }, 1);
     expect(registry.startsBefore('a')).toBe(1);
     expect(registry.refusal(other)).toBe('this start of a was removed');
-    expect(join(registry, node('a', 2, 'another'))).toBe(2);
+    expect(join(registry, node('a', 2, 'another'))).toBe(3);
   });
 
   it('also where two processes have copies of it', () => {

@@ -9,6 +9,7 @@
  * REGISTRY-3: a removal concerns the start that it names; a later one stays.
  * REGISTRY-4: once an id has passed to another disk, the earlier ones are superseded for good: Raft
  *   knows a voter by its id, and would count two disks as one (decision 0050).
+ * REGISTRY-5: the last member is not removed. Two sides may each propose to remove the other.
  */
 
 /** One start of a node, as it asks to be a member. */
@@ -125,6 +126,7 @@ export class Registry {
     const { id, kind } = command;
     const node = this.#nodes.get(id);
     if (node === undefined || !this.has(command)) return [];
+    if (kind === 'remove' && this.size === 1) return [];
     this.#nodes.delete(id);
     this.#numbers.delete(node.number);
     this.#gone.delete(id);

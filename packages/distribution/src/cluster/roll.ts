@@ -5,7 +5,7 @@
 import type { ClusterNode, NodeLoad } from '../contract.js';
 import { INCARNATIONS_PER_START } from '../membership/messages.js';
 import type { MemberFact } from '../membership/messages.js';
-import type { RegisteredNode } from './registry.js';
+import type { NodeStart, RegisteredNode } from './registry.js';
 
 /** A member of a cluster. */
 export interface ClusterMember extends Omit<ClusterNode, 'load'> {
@@ -56,7 +56,7 @@ export function removedStart(fact: MemberFact | undefined): number {
 }
 
 /** Whether gossip knows this very start of a node as a member, silent or not. */
-export function isMet(node: RegisteredNode, fact: MemberFact | undefined): boolean {
+export function isMet(node: NodeStart, fact: MemberFact | undefined): boolean {
   const isActive = fact?.state === 'alive' || fact?.state === 'suspect';
   return isActive && startOf(fact.incarnation) === node.start;
 }

@@ -39,7 +39,7 @@ export class ClusterActors {
   #isClosed = false;
 
   constructor(given: ClusterActorsParts) {
-    this.leases = new Leases(given.thread, given.lease);
+    this.leases = new Leases(given.thread, given.lease, () => void this.shards.doubt());
     this.#timers = given.thread.timers;
     const parts = { ...given, leases: this.leases };
     this.once = new ClusterWide(parts);

@@ -33,6 +33,7 @@ interface Held {
 export class Leases {
   readonly #thread: ActorThread;
   readonly #lease: Consensus['lease'];
+  readonly #onLoss: () => void;
   readonly #held = new Map<Lease, Held>();
   /** All that a node has held may come at once. */
   readonly #pace: Pace;
@@ -43,9 +44,11 @@ export class Leases {
   #pauseMs = LOOK_MS;
   #isClosed = false;
 
-  constructor(thread: ActorThread, lease: Consensus['lease']) {
+  /** @param onLoss called after the `lost` of any lease */
+  constructor(thread: ActorThread, lease: Consensus['lease'], onLoss = (): void => undefined) {
     this.#thread = thread;
     this.#lease = lease;
+    this.#onLoss = onLoss;
     this.#pace = new Pace(thread);
   }
 
@@ -128,6 +131,7 @@ export class Leases {
     else {
       this.release(lease);
       held.lost();
+      this.#onLoss();
     }
     return isGood;
   }

@@ -1,16 +1,11 @@
 /** Each operation on a cluster is tried without a majority, and then with one. */
-import { joinCluster, requiresConsensus, seeds } from '@ganglion/distribution';
-import type { Cluster } from '@ganglion/distribution';
+import { requiresConsensus } from '@ganglion/distribution';
 import type { ClusterOperation } from '@ganglion/distribution/contract';
-import { seededRandom } from '@ganglion/runtime';
-import { SimulatedHost, SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
 import { expect, test } from 'vitest';
 import { actor } from '../behaviour.js';
+import { WholeNodes } from '../fixtures/whole-nodes.js';
 import { value } from '../kinds.js';
 import { child, supervisor } from '../supervisor-spec.js';
-import { wokenSystem } from '../testing/simulation/woken-system.js';
-import type { SteppedSystem } from '../testing/stepped.js';
-import { seatIn } from './seat.js';
 
 const VOTERS = ['a', 'b', 'c', 'd', 'e'];
 /** Without these there is no majority anywhere, and `a` and `b` still reach each other. */
@@ -25,50 +20,6 @@ export const Witness = actor(import.meta.url, 'Witness', {
   receive: { note: (_self, message) => void notes.push(message.value) },
 });
 
-interface Node {
-  readonly host: SimulatedHost;
-  readonly member: Cluster;
-  readonly system: SteppedSystem;
-}
-
-class Scene {
-  readonly time = virtualTime();
-  readonly network = new SimulatedNetwork({ timers: this.time.timers, random: seededRandom(1) });
-  readonly #nodes = new Map<string, Node>();
-  cpuUsage = 0;
-
-  node(id: string): Node {
-    return this.#nodes.get(id) ?? expect.unreachable(`${id} has not joined`);
-  }
-
-  async join(id: string): Promise<void> {
-    const { time: { clock, timers }, network } = this;
-    const random = seededRandom(1).fork(id);
-    const host = new SimulatedHost({ name: id, clock, timers, network, random });
-    const parts = host.start();
-    const sample = async () =>
-      ({ cpuUsage: this.cpuUsage, memoryUsage: 0, gpuUsage: [], networkBandwidth: 0 });
-    const member = await joinCluster({
-      ...parts, id, cluster: 'c', address: id, discovery: seeds(['a']), bootstrap: id === 'a',
-      probe: { sample },
-    });
-    const seat = await seatIn(member, { ...parts, data: id, emit: () => undefined });
-    const place = { seat, root: new URL('.', import.meta.url).href };
-    const { system } = wokenSystem(parts, { behaviours: [Witness], workers: 1, place });
-    this.#nodes.set(id, { host, member, system });
-  }
-
-  /** As `a` sees it. */
-  report(id: string): ReturnType<Cluster['nodes']>[number] | undefined {
-    return this.node('a').member.nodes().find((node) => node.id === id);
-  }
-
-  async happens(isDone: () => boolean): Promise<boolean> {
-    for (let ms = 0; ms < PATIENCE_MS && !isDone(); ms += 10) await this.time.run(10);
-    return isDone();
-  }
-}
-
 /** Calls again for as long as nobody can decide. */
 function insist(call: () => Promise<void>): void {
   call().catch((error: { readonly code?: string }) => {
@@ -77,7 +28,7 @@ function insist(call: () => Promise<void>): void {
 }
 
 /** Each begins its operation, and returns whether that has taken effect. */
-const OPERATIONS: Record<ClusterOperation, (scene: Scene) => () => boolean> = {
+const OPERATIONS: Record<ClusterOperation, (scene: WholeNodes) => () => boolean> = {
   node_join: (scene) => {
     void scene.join('f');
     return () => scene.report('f') !== undefined;
@@ -114,7 +65,7 @@ test.each(Object.keys(OPERATIONS) as ClusterOperation[])(
   { timeout: 30_000 },
   async (operation) => {
     notes = [];
-    const scene = new Scene();
+    const scene = new WholeNodes(Witness);
     for (const id of VOTERS) void scene.join(id);
     await scene.time.run(10_000);
     for (const id of ['c', 'a']) {
@@ -132,8 +83,8 @@ test.each(Object.keys(OPERATIONS) as ClusterOperation[])(
     await scene.time.run(3_000);
 
     const isDone = OPERATIONS[operation](scene);
-    expect(await scene.happens(isDone)).toBe(!requiresConsensus(operation));
+    expect(await scene.happens(isDone, PATIENCE_MS)).toBe(!requiresConsensus(operation));
     scene.network.heal();
-    expect(await scene.happens(isDone)).toBe(true);
+    expect(await scene.happens(isDone, PATIENCE_MS)).toBe(true);
   },
 );

@@ -4,7 +4,11 @@
  * SHARD-2 (CLUSTER-C6): a node contends for the leases of those shards only that belong on it among
  *   the nodes that host the type, as it knows them. An actor runs under the lease of its shard and
  *   ends with it. So two nodes that know different nodes may both want a shard, and one has it.
+ * SHARD-9: a node that answers and gets no leases, as with a disk that hangs, hosts nothing until
+ *   it gets one in time, or no other would contend for its shards. It tries that after the loss of
+ *   a lease, and after a long wait for one. The last host of a type may be late.
  */
+import type { Timer } from '@ganglion/runtime/contract';
 import { ActorsError } from '../errors.js';
 import type { IdWords } from '../spawn.js';
 import { decodeUtf8, encodeUtf8 } from '../utf8.js';
@@ -19,6 +23,10 @@ import { until } from './until.js';
 
 /** Until a node that leaves shuts its actors down, whatever mail they have. */
 const LEAVE_MS = 20_000;
+/** Longer than a lost node's leases last. With much less a slow log would make all nodes unfit. */
+const WAIT_MS = 20_000;
+/** For a lease that nobody else wants, until this node is unfit. */
+const TRIAL_MS = 2_000;
 
 interface Shard extends TenuredShard {
   /** All but the last are straggling. */
@@ -32,6 +40,8 @@ export class ShardHolder {
   readonly #types = new Map<string, readonly Shard[]>();
   /** Nodes that host a type, by its name. */
   readonly #hosts = new Map<string, Set<Peer>>();
+  #fitness: 'fit' | 'tried' | 'unfit' = 'fit';
+  #wait: Timer | undefined;
   #isLeaving = false;
   #leaveEndMs = Infinity;
   #left: Promise<void> = Promise.resolve();
@@ -119,12 +129,48 @@ export class ShardHolder {
     this.#tellHosts(this.#parts.peers());
   }
 
+  /** Tries whether this node gets a lease in time, until it does (SHARD-9). */
+  async doubt(): Promise<void> {
+    const { thread: { clock, timers }, leases, self } = this.#parts;
+    if (this.#fitness !== 'fit' || this.#types.size === 0) return;
+    this.#fitness = 'tried';
+    const late = timers.after(TRIAL_MS, () => this.#become('unfit'));
+    for (let isFit = false; !isFit;) {
+      const endMs = clock.monotonicMs() + TRIAL_MS;
+      const lease = await leases.take(`hosts/${self.id}`, () => undefined);
+      if (lease === undefined) return late.cancel(); // the system stops
+      leases.release(lease);
+      isFit = clock.monotonicMs() < endMs || this.#isLastHost;
+    }
+    late.cancel();
+    this.#become('fit');
+  }
+
+  #become(fitness: 'fit' | 'unfit'): void {
+    const wasHosting = this.#isHosting;
+    this.#fitness = fitness;
+    if (this.#isHosting === wasHosting) return;
+    this.#tellHosts(this.#parts.peers());
+    this.assign();
+  }
+
+  /** Of any of its types. */
+  get #isLastHost(): boolean {
+    const isOther = (host: Peer): boolean => host !== this.#parts.self && host.state === 'alive';
+    return this.#types.keys().some((name) => !this.#hosts.get(name)?.values().some(isOther));
+  }
+
   get #tenures(): readonly ShardTenure[] {
     return [...this.#types.values()].flat().flatMap(({ tenures }) => tenures);
   }
 
+  get #isHosting(): boolean {
+    return !this.#isLeaving && this.#fitness !== 'unfit';
+  }
+
   async #leave(): Promise<void> {
     const { thread, peers } = this.#parts;
+    this.#wait?.cancel();
     this.#leaveEndMs = thread.clock.monotonicMs() + LEAVE_MS;
     this.#tellHosts(peers());
     this.assign();
@@ -137,9 +183,9 @@ export class ShardHolder {
 
   /** Where a shard belongs, among the nodes that host the type and answer. */
   #homeOf({ type: { name }, number }: Shard): Peer | undefined {
-    const leaver = this.#isLeaving ? this.#parts.self : undefined;
+    const absent = this.#isHosting ? undefined : this.#parts.self;
     const hosts = [...this.#hosts.get(name) ?? []]
-      .filter((host) => host.state === 'alive' && host !== leaver);
+      .filter((host) => host.state === 'alive' && host !== absent);
     const ids = hosts.map(({ id }) => id);
     const home = homeOf(name, number, ids);
     return home === undefined ? undefined : hosts[ids.indexOf(home)];
@@ -153,10 +199,20 @@ export class ShardHolder {
     const tenure = new ShardTenure(this.#parts, shard);
     shard.tenures.push(tenure);
     void tenure.contend();
+    this.#watchWait();
+  }
+
+  #watchWait(): void {
+    this.#wait?.cancel();
+    this.#wait = this.#parts.thread.timers.after(WAIT_MS, () => {
+      if (!this.#isHosting || !this.#tenures.some(({ state }) => state === 'wanted')) return;
+      void this.doubt();
+      this.#watchWait();
+    });
   }
 
   #tellHosts(peers: readonly Peer[]): void {
-    const detail = this.#isLeaving ? 0 : 1;
+    const detail = this.#isHosting ? 1 : 0;
     for (const name of this.#types.keys()) {
       const payload = encodeUtf8(name);
       for (const peer of peers) peer.send(FrameKind.host, { detail, payload });

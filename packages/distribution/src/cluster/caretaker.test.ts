@@ -5,7 +5,6 @@ import type { ConsensusStatus, MemberChange } from '../contract.js';
 import { ClusterMachines, started as startedWithRaft } from '../fixtures/cluster-machines.js';
 import { swimPresets } from '../membership/options.js';
 import { single } from '../single/single.js';
-import type { Cluster } from './cluster.js';
 import { ConsensusFacade } from './consensus-facade.js';
 
 vi.setConfig({ testTimeout: 30_000 });
@@ -159,17 +158,4 @@ it('SECOND-OPINION-1: a leader that reaches few removes nobody whom others hear'
   }
   await machines.time.run(600_000);
   expect(machines.events.filter(({ kind, id }) => kind === 'removed' && id !== 'a')).toEqual([]);
-});
-
-it('CARETAKER-6: voters may die one after another, faster than they are removed', async () => {
-  const { machines, nodes } =
-    await startedWithRaft([...'abcde'], { timings: swimPresets.lan, votersMax: 3 });
-  const [a] = nodes as [Cluster];
-  for (const id of ['b', 'c']) {
-    await machines.crash(id);
-    await machines.until(() => a.nodes().some((node) => node.id === id && node.state !== 'alive'));
-    await machines.time.run(1_500);
-  }
-  await machines.pass(a.consensus.read());
-  expect(a.consensus.members().toSorted()).toEqual(['a', 'd', 'e']);
 });

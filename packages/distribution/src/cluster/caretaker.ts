@@ -14,8 +14,6 @@
  * CARETAKER-5: a consensus from outside keeps a leader that is cut off from most members. One that
  *   hears fewer than half waits before it removes them, and the first of those who hear more than
  *   half remove a silent leader meanwhile. Who hears a majority again waits as a new leader does.
- * CARETAKER-6: an observer takes the place of a member of the group as soon as that is suspect.
- *   Until its removal others might be lost too.
  */
 import type { Consensus, MemberChange } from '../contract.js';
 import type { SwimTimings } from '../membership/options.js';
@@ -88,16 +86,18 @@ export class Caretaker {
     const suspicionMs =
       suspicionTimeoutMs(timings.suspicionFactor, registry.size, timings.probeIntervalMs);
     const silent = this.#silent(nowMs);
-    const own = leads ? silent : silent.filter(({ id }) => id === leader);
-    const [lost] = [
-      ...own.filter((node) => !this.#isDue(node)),
-      ...this.opinions.seconded(own.filter((node) => this.#isDue(node))),
-    ];
+    const lost = this.#firstLost(leads ? silent : silent.filter(({ id }) => id === leader));
     const isSplit = isOutside && silent.length > 0;
     const side = isSplit ? registry.nodes().filter(({ id }) => isAlive(id)) : undefined;
     const isOutnumbered = side !== undefined && 2 * side.length < registry.size;
     if (leads) this.#lead(lost, nowMs, this.#removalsBeginMs(isOutnumbered, nowMs, suspicionMs));
     else if (side !== undefined) this.#challenge(lost, side, nowMs, suspicionMs);
+  }
+
+  /** One that was never met needs no second opinion: no refutation can have been missed. */
+  #firstLost(silent: readonly RegisteredNode[]): RegisteredNode | undefined {
+    const [seconded] = this.opinions.seconded(silent.filter((node) => this.#isDue(node)));
+    return silent.find((node) => !this.#isDue(node)) ?? seconded;
   }
 
   /** See CARETAKER-1 and -5. */
@@ -208,8 +208,7 @@ export class Caretaker {
       const excess = members.find((id) => !isAlive(id)) ?? members.findLast((id) => id !== leader);
       return excess === undefined ? undefined : { remove: excess };
     }
-    const isWanted = members.length < votersMax || !members.every(isAlive);
-    return isWanted ? this.#addition(members) : undefined;
+    return members.length < votersMax ? this.#addition(members) : undefined;
   }
 
   #addition(members: readonly string[]): MemberChange | undefined {

@@ -6,7 +6,7 @@
  *   ends with it. So two nodes that know different nodes may both want a shard, and one has it.
  * SHARD-9: a node that answers and gets no leases, as with a disk that hangs, hosts nothing until
  *   it gets one in time, or no other would contend for its shards. It tries that after the loss of
- *   a lease, and after a long wait for one. The last host of a type may be late.
+ *   a lease, and after a long wait for one. A late one is enough for types without other hosts.
  */
 import type { Timer } from '@ganglion/runtime/contract';
 import { ActorsError } from '../errors.js';
@@ -23,9 +23,9 @@ import { until } from './until.js';
 
 /** Until a node that leaves shuts its actors down, whatever mail they have. */
 const LEAVE_MS = 20_000;
-/** Longer than a lost node's leases last. With much less a slow log would make all nodes unfit. */
+/** Longer than a lost node's leases last. With much less a slow log would stop all from hosting. */
 const WAIT_MS = 20_000;
-/** For a lease that nobody else wants, until this node is unfit. */
+/** For a lease that nobody else wants, until it is late. */
 const TRIAL_MS = 2_000;
 
 interface Shard extends TenuredShard {
@@ -40,7 +40,9 @@ export class ShardHolder {
   readonly #types = new Map<string, readonly Shard[]>();
   /** Nodes that host a type, by its name. */
   readonly #hosts = new Map<string, Set<Peer>>();
-  #fitness: 'fit' | 'tried' | 'unfit' = 'fit';
+  /** Names of the types that it leaves to others (SHARD-9). */
+  #withheld = new Set<string>();
+  #isTrying = false;
   #wait: Timer | undefined;
   #isLeaving = false;
   #leaveEndMs = Infinity;
@@ -53,6 +55,7 @@ export class ShardHolder {
   /** This node runs its share of a type from now on. */
   host(name: string, behaviour: number): void {
     if (this.#types.has(name)) return;
+    if (this.#withheld.size > 0) this.#withheld.add(name);
     const type = { name, behaviour };
     this.#types.set(name, Array.from({ length: SHARDS }, (_, number) => {
       const shard: Shard = {
@@ -127,45 +130,46 @@ export class ShardHolder {
     this.#isLeaving = false;
     this.#leaveEndMs = Infinity;
     this.#tellHosts(this.#parts.peers());
+    if (this.#types.size > 0) this.#watchWait();
   }
 
   /** Tries whether this node gets a lease in time, until it does (SHARD-9). */
   async doubt(): Promise<void> {
     const { thread: { clock, timers }, leases, self } = this.#parts;
-    if (this.#fitness !== 'fit' || this.#types.size === 0) return;
-    this.#fitness = 'tried';
-    const late = timers.after(TRIAL_MS, () => this.#become('unfit'));
-    for (let isFit = false; !isFit;) {
+    if (this.#isTrying || this.#types.size === 0) return;
+    this.#isTrying = true;
+    const late = timers.after(TRIAL_MS, () => this.#withhold(() => true));
+    for (let isLate = true; isLate;) {
       const endMs = clock.monotonicMs() + TRIAL_MS;
       const lease = await leases.take(`hosts/${self.id}`, () => undefined);
-      if (lease === undefined) return late.cancel(); // the system stops
+      late.cancel();
+      if (lease === undefined) return; // the system stops
       leases.release(lease);
-      isFit = clock.monotonicMs() < endMs || this.#isLastHost;
+      isLate = clock.monotonicMs() >= endMs;
+      this.#withhold((name) => isLate && this.#hasOtherHost(name));
     }
-    late.cancel();
-    this.#become('fit');
+    this.#isTrying = false;
   }
 
-  #become(fitness: 'fit' | 'unfit'): void {
-    const wasHosting = this.#isHosting;
-    this.#fitness = fitness;
-    if (this.#isHosting === wasHosting) return;
+  #withhold(isWithheld: (name: string) => boolean): void {
+    const before = this.#withheld;
+    this.#withheld = new Set(this.#types.keys().filter(isWithheld));
+    if (this.#withheld.symmetricDifference(before).size === 0) return;
     this.#tellHosts(this.#parts.peers());
     this.assign();
   }
 
-  /** Of any of its types. */
-  get #isLastHost(): boolean {
-    const isOther = (host: Peer): boolean => host !== this.#parts.self && host.state === 'alive';
-    return this.#types.keys().some((name) => !this.#hosts.get(name)?.values().some(isOther));
+  #hasOtherHost(name: string): boolean {
+    const hosts = [...this.#hosts.get(name) ?? []];
+    return hosts.some((host) => host !== this.#parts.self && host.state === 'alive');
   }
 
   get #tenures(): readonly ShardTenure[] {
     return [...this.#types.values()].flat().flatMap(({ tenures }) => tenures);
   }
 
-  get #isHosting(): boolean {
-    return !this.#isLeaving && this.#fitness !== 'unfit';
+  #isHosting(name: string): boolean {
+    return !this.#isLeaving && !this.#withheld.has(name);
   }
 
   async #leave(): Promise<void> {
@@ -183,7 +187,7 @@ export class ShardHolder {
 
   /** Where a shard belongs, among the nodes that host the type and answer. */
   #homeOf({ type: { name }, number }: Shard): Peer | undefined {
-    const absent = this.#isHosting ? undefined : this.#parts.self;
+    const absent = this.#isHosting(name) ? undefined : this.#parts.self;
     const hosts = [...this.#hosts.get(name) ?? []]
       .filter((host) => host.state === 'alive' && host !== absent);
     const ids = hosts.map(({ id }) => id);
@@ -205,16 +209,15 @@ export class ShardHolder {
   #watchWait(): void {
     this.#wait?.cancel();
     this.#wait = this.#parts.thread.timers.after(WAIT_MS, () => {
-      if (!this.#isHosting || !this.#tenures.some(({ state }) => state === 'wanted')) return;
+      if (this.#isLeaving || !this.#tenures.some(({ state }) => state === 'wanted')) return;
       void this.doubt();
       this.#watchWait();
     });
   }
 
   #tellHosts(peers: readonly Peer[]): void {
-    const detail = this.#isHosting ? 1 : 0;
     for (const name of this.#types.keys()) {
-      const payload = encodeUtf8(name);
+      const [detail, payload] = [this.#isHosting(name) ? 1 : 0, encodeUtf8(name)];
       for (const peer of peers) peer.send(FrameKind.host, { detail, payload });
     }
   }

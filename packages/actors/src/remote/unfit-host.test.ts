@@ -11,10 +11,10 @@ async function started() {
   const nodes = new WholeNodes(Till);
   for (const id of IDS) void nodes.join(id);
   await nodes.time.run(10_000);
-  const host = (id: string) => nodes.node(id).system.sharded('tills', Till);
+  const host = (id: string, type = 'tills') => nodes.node(id).system.sharded(type, Till);
   /** The nodes on which the keys answer, and `nobody`. */
-  const holders = async (asker = 'a'): Promise<string> => {
-    const tills = host(asker);
+  const holders = async (type = 'tills'): Promise<string> => {
+    const tills = nodes.node('a').system.sharded(type, Till, { hosts: false });
     const numbers = Promise.all(KEYS.map((key) =>
       tills.of(key).ask.pay().then(({ node }) => node, () => 0)));
     await nodes.time.run(6_000);
@@ -32,11 +32,11 @@ test.each([
   _when, early, late,
 ) => {
   const { nodes, host, holders } = await started();
-  early.forEach(host);
+  for (const id of early) host(id);
   await nodes.time.run(3_000);
   expect(await holders()).toBe(early.join(' '));
   nodes.node('c').host.degrade({ diskMs: 100_000 });
-  late.forEach(host);
+  for (const id of late) host(id);
   await nodes.time.run(late.length === 0 ? 19_000 : 23_000);
   expect([await holders(), nodes.report('c')?.state]).toEqual(['a b', 'alive']);
   nodes.node('c').host.degrade({});
@@ -44,9 +44,10 @@ test.each([
   expect(await holders()).toBe('a b c');
 });
 
-test('SHARD-9: one whose leases come late stays out, unless it is the last', PATIENT, async () => {
+test('SHARD-9: one whose leases come late hosts only what no other does', PATIENT, async () => {
   const { nodes, host, holders } = await started();
-  IDS.forEach(host);
+  for (const id of IDS) host(id);
+  host('c', 'own');
   await nodes.time.run(3_000);
   const { consensus } = nodes.node('c').member;
   const lease = consensus.lease.bind(consensus);
@@ -55,15 +56,26 @@ test('SHARD-9: one whose leases come late stays out, unless it is the last', PAT
   await nodes.time.run(25_000);
   nodes.node('c').host.degrade({});
   await nodes.time.run(60_000);
-  expect(await holders()).toBe('a b');
-  for (const id of ['b', 'a']) void nodes.node(id).system.leave();
-  await nodes.time.run(20_000);
-  expect(await holders('c')).toBe('c');
+  expect([await holders(), await holders('own')]).toEqual(['a b', 'c']);
+});
+
+test('SHARD-9: so it is after a refused leave, and for a later type', PATIENT, async () => {
+  const { nodes, host, holders } = await started();
+  for (const type of ['tills', 'later']) for (const id of ['a', 'b']) host(id, type);
+  await nodes.time.run(3_000);
+  nodes.node('c').host.degrade({ diskMs: 1_000_000 });
+  host('c');
+  await nodes.time.run(5_000);
+  const left = nodes.node('c').system.leave().catch(() => 'refused');
+  await nodes.time.run(60_000);
+  host('c', 'later');
+  await nodes.time.run(3_000);
+  expect([await left, await holders(), await holders('later')]).toEqual(['refused', 'a b', 'a b']);
 });
 
 test('SHARD-9: after a time without a majority all host again', PATIENT, async () => {
   const { nodes, host, holders } = await started();
-  IDS.forEach(host);
+  for (const id of IDS) host(id);
   await nodes.time.run(3_000);
   for (const id of IDS) for (const other of IDS) nodes.network.cut(id, other);
   await nodes.time.run(30_000);

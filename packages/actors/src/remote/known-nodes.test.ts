@@ -34,3 +34,11 @@ test.each([
   expect(posts.filter((post) => post.kind === 'reports').map(({ status }) => status.leader))
     .toEqual(leaders);
 });
+
+test('a node that has left posts nothing', () => {
+  const time = virtualTime();
+  const seat = seatLike(new SteppedSeats(time).sit('a'), { reports: () => [] });
+  const posts: FromControl[] = [];
+  postReports(seat, time.timers, (message) => posts.push(message)).cancel();
+  expect(posts).toEqual([]);
+});

@@ -159,3 +159,16 @@ it('SECOND-OPINION-1: a leader that reaches few removes nobody whom others hear'
   await machines.time.run(600_000);
   expect(machines.events.filter(({ kind, id }) => kind === 'removed' && id !== 'a')).toEqual([]);
 });
+
+it('nodes that find no leader of a consensus from outside wait for one member', async () => {
+  const { machines, nodes, gates } = await started('abc');
+  await machines.pass(Promise.all(nodes.map((node) => node.stop())));
+  for (const id of 'abc') {
+    await machines.crash(id);
+    gates.propose.set(id, new Promise(() => undefined));
+  }
+  const reasons = Promise.all([...'bc'].map((id) =>
+    machines.join(id, { joinMs: 7_000 }).then(() => 'ready', String)));
+  for (const reason of await machines.pass(reasons))
+    expect(reason).toContain('waits for one of the members');
+});

@@ -60,6 +60,7 @@ it('REGISTRY-3: a removal concerns one start', () => {
   join(registry, node('a'));
   expect(registry.apply({ kind: 'join', ...node('a', 2) }, 1).map(({ kind, node: { number } }) =>
     [kind, number])).toEqual([['removed', 1], ['joined', 2]]);
+  join(registry, node('b')); // or it would stay as the last (REGISTRY-5)
   expect(registry.apply({ kind: 'remove', id: 'a', boot: node('a').boot }, 1)).toEqual([]);
   expect(registry.has(node('a', 2))).toBe(true);
 });

@@ -5,6 +5,7 @@ import type { CaretakerParts } from './caretaker.js';
 import { decodeMessage, encodeMessage } from './messages.js';
 import type { ClusterMessage } from './messages.js';
 import type { NodeStart } from './registry.js';
+import { SecondOpinions } from './second-opinions.js';
 import type { OpinionMessage } from './second-opinions.js';
 
 const node = (id: string): NodeStart => ({ id, disk: id, start: 1, boot: id });
@@ -47,4 +48,13 @@ it('asks about many in parts', () => {
   const ask = pair(UNMET);
   const ids = Array.from({ length: 70 }, (_, n) => `n${n}`);
   expect(Array.from({ length: 4 }, () => ask(ids)?.length)).toEqual([0, 32, 64, 70]);
+});
+
+it('an answer that comes after its suspicion has ended counts for no later one', () => {
+  const opinions = new SecondOpinions({
+    cluster: 'c', address: 'own', random: seededRandom(1), others: () => [{ address: 'other' }],
+    isGivenUp: () => false, send: () => undefined,
+  });
+  opinions.receive({ kind: 'dueToo', cluster: 'c', boots: ['b'] });
+  expect(opinions.seconded([node('b')])).toEqual([]);
 });

@@ -24,6 +24,8 @@ export interface SimulatedMember {
   readonly start: number;
   /** How many the cluster has. */
   readonly nodes: number;
+  /** Whether faults happen to its machine. */
+  readonly isVictim: boolean;
   readonly parts: HostParts;
   readonly cluster: Cluster;
   /** True time, which stands still while its machine's process is frozen. */

@@ -6,18 +6,16 @@
  * Checked all the time: roll-checks.ts and raft-safety.ts. After each window: all nodes are members
  * and see the same. Programs that run in the same processes bring checks of their own.
  */
-import { RuntimeError, seededRandom } from '@ganglion/runtime';
+import { seededRandom } from '@ganglion/runtime';
 import type { Random } from '@ganglion/runtime/contract';
-import { SimulatedHost, SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
+import { SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
 import type { VirtualTime } from '@ganglion/runtime/testing';
-import type { Cluster } from '../cluster/cluster.js';
-import { joinCluster } from '../cluster/cluster.js';
 import { clusterDefaults } from '../cluster/options.js';
-import { DistributionError } from '../errors.js';
-import { swimPresets } from '../membership/options.js';
 import type { ClusterProgram, ProgramMaker } from './cluster-program.js';
 import { Degradation } from './degradation.js';
 import { disagreementOf } from './disagreement.js';
+import { Machine } from './machine.js';
+import type { MachineWorld } from './machine.js';
 import { RaftSafety } from './raft-safety.js';
 import { RollChecks } from './roll-checks.js';
 import { Trace } from './trace.js';
@@ -79,34 +77,14 @@ const FAULTS = ['heal', 'cut', 'isolate', 'silence', 'freeze', 'leave', 'crash']
 export type Fault = (typeof FAULTS)[number];
 const HEALED_MS_MAX = 90_000;
 const LOOK_MS = 200;
-const DOWN_MS_MAX = 15_000;
-const PAUSE_MS = 500;
 /** A freeze takes up to one of them: about an election's time, a lease's, and a removal's. */
 const FROZEN_MS_MAX = [1_500, 18_000, 45_000] as const;
-
-interface Machine {
-  readonly id: string;
-  host: SimulatedHost;
-  address: string;
-  starts: number;
-  isUp: boolean;
-  cluster: Cluster | undefined;
-  /** It has another disk since it became a member. */
-  hasLostDisk: boolean;
-  /** Calls of `leave` in this start that were not rejected. */
-  leaves: number;
-}
-
-function isDiskFull(error: unknown): boolean {
-  if (error instanceof DistributionError) return isDiskFull(error.cause);
-  return error instanceof RuntimeError && error.code === 'RUNTIME_STORAGE_FAILED';
-}
 
 class ClusterSimulation {
   readonly #time: VirtualTime = virtualTime();
   readonly #random: Random;
   readonly #network: SimulatedNetwork;
-  readonly #machines: readonly Machine[];
+  readonly #machines: Machine[] = [];
   readonly #violations = new Set<string>();
   readonly #trace = new Trace();
   readonly #safety = new RaftSafety((sentence) => this.#violate(sentence));
@@ -132,20 +110,19 @@ class ClusterSimulation {
     const { timers } = this.#time;
     this.#programs = programs.map((make, n) => make(this.#sceneOf(n)));
     this.#network = new SimulatedNetwork({ timers, random: this.#random.fork('network') });
-    this.#machines = Array.from({ length: nodes }, (_, n): Machine => {
-      const id = `n${n}`;
-      return {
-        id, host: this.#host(id, id), address: id, starts: 0, isUp: false, cluster: undefined,
-        hasLostDisk: false, leaves: 0,
-      };
-    });
-  }
-
-  #host(name: string, label: string): SimulatedHost {
-    const { clock, timers } = this.#time;
-    const random = this.#random.fork(label);
-    const clockRate = 0.95 + random.float() / 10;
-    return new SimulatedHost({ name, clock, timers, random, network: this.#network, clockRate });
+    const world: MachineWorld = {
+      time: this.#time,
+      random: this.#random,
+      network: this.#network,
+      degradation: this.#degradation,
+      rolls: this.#rolls,
+      programs: this.#programs,
+      machines: this.#machines,
+      deciding: (id) => ({ votersMax, witness: this.#safety.witness(id) }),
+      violate: (sentence) => this.#violate(sentence),
+    };
+    for (let n = 0; n < nodes; n += 1)
+      this.#machines.push(new Machine(world, `n${n}`, n < victims));
   }
 
   #sceneOf(program: number): Parameters<ProgramMaker>[0] {
@@ -181,11 +158,11 @@ class ClusterSimulation {
     const isOver = (window: number): boolean => (typeof windows === 'number'
       ? window > windows
       : this.#time.clock.monotonicMs() >= windows.minutes * 60_000);
-    for (const machine of this.#machines) this.#start(machine);
+    for (const machine of this.#machines) machine.start();
     for (let window = 1; !isOver(window); window += 1) {
       this.#isHealed = false;
       // An only voter takes the cluster with it.
-      if (window > 1 && this.#votersMax > 1) await this.#loseDisk(this.#any());
+      if (window > 1 && this.#votersMax > 1) await this.#any().loseDisk();
       for (const { host } of this.#machines) this.#degradation.begin(host);
       await this.#trouble();
       for (const { host } of this.#machines) {
@@ -226,7 +203,7 @@ class ClusterSimulation {
   }
 
   #missing(sinceMs: number): string | undefined {
-    const leaving = this.#machines.find(({ leaves }) => leaves > 0);
+    const leaving = this.#machines.find(({ isLeaving }) => isLeaving);
     if (leaving !== undefined) return `${leaving.id} is leaving`;
     const disagreement = disagreementOf(this.#machines, this.#votersMax);
     if (disagreement !== undefined) return disagreement;
@@ -244,8 +221,8 @@ class ClusterSimulation {
     else if (fault === 'cut') this.#network.cut(machine.id, this.#any().id);
     else if (fault === 'silence') this.#network.silence(machine.id);
     else if (fault === 'freeze') this.#freeze(machine);
-    else if (fault === 'leave') this.#leave(machine);
-    else if (fault === 'crash') await this.#crash(machine);
+    else if (fault === 'leave') machine.leave();
+    else if (fault === 'crash') await machine.crash();
     else for (const { id } of this.#machines) {
       this.#network.cut(machine.id, id);
       this.#network.cut(id, machine.id);
@@ -256,106 +233,6 @@ class ClusterSimulation {
     const msMax = FROZEN_MS_MAX[this.#random.below(FROZEN_MS_MAX.length)] as number; // within it
     host.freeze();
     this.#time.timers.after(this.#random.below(msMax), () => host.thaw());
-  }
-
-  /** Ends the process on a machine; another one is started after a while, often elsewhere. */
-  async #crash(machine: Machine): Promise<void> {
-    if (!machine.isUp) return;
-    machine.isUp = false;
-    machine.cluster = undefined;
-    for (const program of this.#programs) program.crashed(machine.id);
-    await machine.host.crash();
-    this.#time.timers.after(this.#random.below(DOWN_MS_MAX), () => this.#start(machine));
-  }
-
-  /** All others are up, and their majority has what this one forgets. */
-  async #loseDisk(machine: Machine): Promise<void> {
-    await this.#crash(machine);
-    machine.host = this.#host(machine.id, `${machine.id} after ${machine.starts}`);
-    machine.hasLostDisk = true;
-  }
-
-  /** Not while a disk is lost: whoever goes then may be the last to know what was on it. */
-  #leave(machine: Machine, depart?: () => Promise<void>): void {
-    const { cluster, starts, host } = machine;
-    if (cluster === undefined || host.isFrozen) return;
-    if (this.#machines.some(({ hasLostDisk }) => hasLostDisk)) return;
-    const restart = async (): Promise<void> => {
-      if (machine.starts === starts) await this.#crash(machine);
-    };
-    machine.leaves += 1;
-    (depart?.() ?? cluster.leave()).then(restart, (error: unknown) => {
-      machine.leaves -= 1;
-      this.#expect(machine, error);
-    });
-  }
-
-  #start(machine: Machine): void {
-    machine.isUp = true;
-    machine.starts += 1;
-    machine.leaves = 0;
-    if (this.#random.below(2) === 0) machine.address = `${machine.id} at ${machine.starts}`;
-    this.#join(machine).catch(async (error: unknown) => {
-      this.#expect(machine, error);
-      await this.#crash(machine);
-    });
-  }
-
-  /** What a process does until it crashes; then none of its promises is settled any more. */
-  async #join(machine: Machine): Promise<void> {
-    const { id, host, address, starts } = machine;
-    const parts = host.start();
-    const load = { cpuUsage: 0, memoryUsage: 0, gpuUsage: [], networkBandwidth: 0 };
-    const cluster = await joinCluster({
-      ...parts,
-      transport: this.#degradation.transport(host, parts),
-      witness: this.#safety.witness(id),
-      id, address,
-      reuseId: machine.hasLostDisk,
-      cluster: 'simulated',
-      discovery: {
-        name: 'the machines', find: async () => this.#machines.map((each) => each.address),
-      },
-      bootstrap: { expect: this.#machines.length },
-      probe: { sample: async () => load },
-      timings: swimPresets.lan,
-      quorumMs: 4_000,
-      joinMs: 30_000,
-      unmetMs: 30_000, // with a restart before and one after it, within HEALED_MS_MAX
-      votersMax: this.#votersMax,
-      // After some seconds, so that faults meet snapshots while they are written and sent.
-      compaction: {
-        snapshotBytes: 1_024 << this.#random.below(4), trailingEntries: this.#random.below(32),
-      },
-    });
-    machine.cluster = cluster;
-    machine.hasLostDisk = false;
-    this.#rolls.follow(cluster, starts);
-    void cluster.ended.then((reason) => reason && this.#restart(machine, reason));
-    const leave = (depart: () => Promise<void>): void => this.#leave(machine, depart);
-    const member = {
-      id, start: starts, nodes: this.#machines.length, parts, cluster, leave,
-      awakeMs: () => host.awakeMs,
-    };
-    await Promise.all(this.#programs.map((program) => program.run(member)));
-  }
-
-  /** A node has stopped by itself; whoever watches the process starts another. */
-  #restart(machine: Machine, reason: Error): void {
-    const { starts } = machine;
-    const isExpected = reason.message.includes('has removed') || isDiskFull(reason);
-    if (!isExpected) this.#violate(`${machine.id} ended: ${reason}`);
-    this.#time.timers.after(PAUSE_MS, () => {
-      if (machine.starts === starts) void this.#crash(machine);
-    });
-  }
-
-  /** Only what a cluster without a majority, a removal or a full disk may do to a node. */
-  #expect({ id, hasLostDisk }: Machine, error: unknown): void {
-    const isExpected = error instanceof DistributionError && (
-      ['DISTRIBUTION_NO_QUORUM', 'DISTRIBUTION_STOPPED', 'DISTRIBUTION_CLUSTER_UNREACHABLE']
-        .includes(error.code) || (hasLostDisk && error.code === 'DISTRIBUTION_JOIN_REFUSED'));
-    if (!isExpected && !isDiskFull(error)) this.#violate(`${id} ended: ${String(error)}`);
   }
 
   #any(count = this.#machines.length): Machine {

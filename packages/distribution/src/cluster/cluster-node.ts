@@ -65,7 +65,7 @@ export class ClusterNode implements Cluster {
     const log = new RegistryLog(options.storage, (...news) => this.#follow(...news));
     this.#parts = parts;
     this.#log = log;
-    this.#roll = new Roll((event) => {
+    this.#roll = new Roll(swim, (event) => {
       const known = this.#roll.first(ADDRESSES_MAX + 1); // one may be this node
       parts.addressBook.note(known.filter(({ node }) => node.id !== options.id));
       const earlier = [...this.#listeners];
@@ -257,6 +257,7 @@ export class ClusterNode implements Cluster {
     const nowMs = clock.monotonicMs();
     this.#timer = timers.after(timings.gossipIntervalMs, () => this.#tick());
     this.#act(() => swim.tick(nowMs));
+    this.#roll.tick();
     const seeds = this.#search.due(nowMs, this.#roll.list.length >= this.#log.registry.size);
     if (seeds !== undefined) this.#act(() => swim.join(seeds));
     if (nowMs >= this.#nextAskMs) {
@@ -338,17 +339,17 @@ export class ClusterNode implements Cluster {
       this.#due.delete(id);
       if (node === undefined) return;
       if (kind === 'alive') this.#heardMs.set(id, this.#parts.options.clock.monotonicMs());
-      this.#roll.refresh(node, this.#parts.swim.member(id));
+      this.#roll.refresh(node);
     }
   }
 
   /** The log has changed who is a member. */
   #follow({ kind, node }: RegistryChange, isRestored: boolean): void {
-    const { swim, start, seedList } = this.#parts;
+    const { start, seedList } = this.#parts;
     const isSelf = node.boot === start.boot;
     if (kind === 'joined') {
       if (isSelf) this.#self = node;
-      this.#roll.refresh(node, swim.member(node.id));
+      this.#roll.refresh(node);
       if (!isSelf) return;
       seedList.remember([]);
       this.#comeback.resolve();

@@ -1,10 +1,14 @@
 /**
  * The members as this node sees them: who is one and under which number says the log, whether it
  * answers and where says the membership's gossip (CLUSTER-C3, C5).
+ *
+ * ROLL-1: hearsay (SWIM-6) makes no member suspect that was alive. A node that does not hear
+ *   accuses healthy ones, and each time all others would fail the asks that they have out to them.
  */
 import type { ClusterNode, NodeLoad } from '../contract.js';
 import { INCARNATIONS_PER_START } from '../membership/messages.js';
 import type { MemberFact } from '../membership/messages.js';
+import type { SwimNode } from '../membership/swim-node.js';
 import type { NodeStart, RegisteredNode } from './registry.js';
 
 /** A member of a cluster. */
@@ -41,6 +45,8 @@ interface Met {
   readonly address: string;
 }
 
+type Gossip = Pick<SwimNode, 'member' | 'isHearsay'>;
+
 function byId(a: Met, b: Met): number {
   return a.node.id < b.node.id ? -1 : 1;
 }
@@ -74,9 +80,13 @@ function stateOf(
 export class Roll {
   readonly #met = new Map<string, Met>();
   #list: readonly Met[] | undefined;
+  /** Ids of those that are alive against hearsay. */
+  readonly #accused = new Set<string>();
+  readonly #gossip: Gossip;
   readonly #tell: (event: ClusterEvent) => void;
 
-  constructor(tell: (event: ClusterEvent) => void) {
+  constructor(gossip: Gossip, tell: (event: ClusterEvent) => void) {
+    this.#gossip = gossip;
     this.#tell = tell;
   }
 
@@ -101,10 +111,17 @@ export class Roll {
   }
 
   /** Something was heard of a member, or it has become one. */
-  refresh(node: RegisteredNode, fact: MemberFact | undefined): void {
+  refresh(node: RegisteredNode): void {
+    this.#accused.delete(node.id);
+    const fact = this.#gossip.member(node.id);
     const state = stateOf(node, fact);
     if (state === undefined || fact === undefined) return;
     const before = this.#met.get(node.id);
+    const wasAlive = before?.state === 'alive' && before.node.boot === node.boot;
+    if (wasAlive && isMet(node, fact) && this.#gossip.isHearsay(node.id)) {
+      this.#accused.add(node.id);
+      return;
+    }
     const { address } = fact;
     this.#met.set(node.id, { node, state, address });
     this.#list = undefined;
@@ -112,10 +129,19 @@ export class Roll {
     this.#tell({ kind: state, id: node.id, number: node.number, address });
   }
 
+  /** Gossip has had its tick. */
+  tick(): void {
+    for (const id of this.#accused) {
+      const met = this.#met.get(id);
+      if (met !== undefined && !this.#gossip.isHearsay(id)) this.refresh(met.node);
+    }
+  }
+
   /** It is no member any more. */
   end(kind: 'left' | 'removed', { id, number }: RegisteredNode): void {
     const address = this.#met.get(id)?.address ?? '';
     this.#met.delete(id);
+    this.#accused.delete(id);
     this.#list = undefined;
     this.#tell({ kind, id, number, address });
   }

@@ -143,6 +143,12 @@ export class Roster {
     // The silence of an earlier start says nothing of this one.
     if (lastOfStart(incarnation) !== lastOfStart(fact.incarnation)) return;
     this.learn({ ...fact, state: 'suspect', by: this.options.id }, nowMs);
+    this.#suspicions.witness(member);
+  }
+
+  isHearsay(id: string): boolean {
+    const member = this.view.find(id);
+    return member !== undefined && this.#suspicions.isHearsay(member);
   }
 
   /** A decision was made; it covers every incarnation of the member's present start. */

@@ -37,6 +37,17 @@ describe('suspicions', () => {
     expect(news).toEqual([false, true, false, true, true, false]);
   });
 
+  it.each([[4, 100], [100, 200]])('SWIM-6: among %i it is hearsay for %i ms', (members, ms) => {
+    const suspicions = new Suspicions(OPTIONS);
+    suspicions.begin(SUSPECT, 'a', members, 0);
+    suspicions.confirm(SUSPECT, 'b');
+    const isHearsay = [ms - 1, ms].map((nowMs) => {
+      suspicions.takeDue(nowMs);
+      return suspicions.isHearsay(SUSPECT);
+    });
+    expect(isHearsay).toEqual([true, false]);
+  });
+
   it('where too few could confirm, the least time-out holds', () => {
     const suspicions = new Suspicions(OPTIONS);
     suspicions.begin(SUSPECT, 'a', 4, 0);

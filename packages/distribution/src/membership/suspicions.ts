@@ -17,6 +17,7 @@ interface Suspicion {
   readonly confirmationsMax: number;
   /** The first, and at most `confirmationsMax` others. */
   readonly accusers: Set<string | undefined>;
+  isHearsay: boolean;
   due: boolean;
 }
 
@@ -46,6 +47,7 @@ export class Suspicions {
       minMs: suspicionTimeoutMs(suspicionFactor, activeCount, probeIntervalMs),
       confirmationsMax: activeCount - 2 < wanted ? 0 : wanted,
       accusers: new Set([by]),
+      isHearsay: true,
       due: false,
     });
   }
@@ -59,6 +61,17 @@ export class Suspicions {
     return true;
   }
 
+  /** This node has found the member silent itself. */
+  witness(member: number): void {
+    const suspicion = this.#suspicions.get(member);
+    if (suspicion !== undefined) suspicion.isHearsay = false;
+  }
+
+  /** See SWIM-6; as of the last `takeDue`. */
+  isHearsay(member: number): boolean {
+    return this.#suspicions.get(member)?.isHearsay === true;
+  }
+
   end(member: number): void {
     this.#suspicions.delete(member);
   }
@@ -68,6 +81,7 @@ export class Suspicions {
     const due: number[] = [];
     for (const [member, suspicion] of this.#suspicions) {
       const { accusers, confirmationsMax, minMs, sinceMs } = suspicion;
+      if (nowMs - sinceMs >= minMs / this.#options.suspicionFactor) suspicion.isHearsay = false;
       if (suspicion.due || remainingSuspicionMs({
         confirmations: accusers.size - 1,
         confirmationsMax,

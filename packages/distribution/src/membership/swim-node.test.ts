@@ -57,6 +57,22 @@ describe('what a node hears', () => {
     expect(gossip.updates).toContainEqual(fact('a', { incarnation: START + 7 }));
   });
 
+  it('SWIM-6: a suspicion is hearsay until the node finds the member silent itself', () => {
+    const node = nodeOf();
+    receive(node, message('c', { kind: 'gossip' }));
+    const tickFrom = (fromMs: number, toMs: number): void => {
+      for (let nowMs = fromMs; nowMs <= toMs; nowMs += 200) tick(node, nowMs);
+    };
+    tickFrom(0, 600); // its probe of c fails at 1,000
+    expect(node.isHearsay('c')).toBe(false);
+    const suspicion = fact('c', { state: 'suspect', by: 'b' });
+    receive(node, message('b', { kind: 'gossip' }, [suspicion]), 600);
+    tickFrom(800, 800);
+    expect(node.isHearsay('c')).toBe(true);
+    tickFrom(1_000, 1_000);
+    expect([node.isHearsay('c'), node.member('c')?.state]).toEqual([false, 'suspect']);
+  });
+
   it('SWIM-2: no refutation takes an incarnation of the next start', () => {
     const node = nodeOf();
     for (const incarnation of [2 * START - 2, 2 * START - 1]) {

@@ -29,6 +29,8 @@ import { Watcher } from './watcher.js';
  *   answer and to gossip; `left` about itself says that it was told often enough to stop.
  * SWIM-5: a pause of this node is no silence of others. Of the time between two calls, no more than
  *   two gossip intervals count.
+ * SWIM-6: a suspicion is hearsay until this node has found the member silent too, or a refutation
+ *   has had the time to come: a probe interval, times log10 of the size beyond ten members.
  *
  * Times are monotonic milliseconds of this node and never go back. `take` is called after every
  * other method that changes anything, before the next.
@@ -58,6 +60,8 @@ export interface SwimNode {
   /** What the last call gave rise to. Messages may be lost, events may not. */
   take(): SwimOutput;
   member(id: string): MemberFact | undefined;
+  /** Whether the member is suspect by hearsay only (SWIM-6). That ends in a `tick`. */
+  isHearsay(id: string): boolean;
   /** Every known member, itself and those that left or were removed included. */
   members(): MemberFact[];
   /** How unlikely a watched member's silence is; 0 for members that others watch. */
@@ -148,6 +152,10 @@ class Swim implements SwimNode {
   member(id: string): MemberFact | undefined {
     const member = this.#roster.view.find(id);
     return member === undefined ? undefined : this.#roster.view.fact(member);
+  }
+
+  isHearsay(id: string): boolean {
+    return this.#roster.isHearsay(id);
   }
 
   members(): MemberFact[] {

@@ -17,6 +17,8 @@ import { Gateway } from './gateway.js';
 import type { Answer } from './gateway.js';
 import { refusal } from './group-revision.js';
 import { GroupView } from './group-view.js';
+import { nodeHttp } from './http.js';
+import type { Http } from './http.js';
 import { Leases } from './leases.js';
 import { resolveEtcdOptions } from './options.js';
 import type { EtcdOptions, ResolvedEtcdOptions } from './options.js';
@@ -52,10 +54,10 @@ class EtcdConsensus implements Consensus {
   #stopped: DistributionError | undefined;
   #ending: Promise<void> = Promise.resolve();
 
-  constructor(options: ResolvedEtcdOptions) {
+  constructor(options: ResolvedEtcdOptions, http: Http) {
     const { id, prefix, clock, leaseMs, requestMs, pendingMax } = options;
     this.#options = options;
-    const gateway = this.#gateway = new Gateway(options);
+    const gateway = this.#gateway = new Gateway({ ...options, http });
     const view = this.#view = new GroupView(prefix, options);
     const calls = this.#calls = new Calls();
     const bytesMax = Math.min(options.commandBytesMax, TRANSACTION_BYTES_MAX);
@@ -285,7 +287,13 @@ function unreachable(reason: string): DistributionError {
  *   DISTRIBUTION_ETCD_REFUSED, DISTRIBUTION_ETCD_UNSUPPORTED, DISTRIBUTION_PREFIX_IN_USE
  */
 export async function etcd(options: EtcdOptions): Promise<Consensus> {
-  const consensus = new EtcdConsensus(resolveEtcdOptions(options));
+  const resolved = resolveEtcdOptions(options);
+  return etcdOver(resolved, nodeHttp(resolved.tls));
+}
+
+/** The same by another way to etcd, as a simulated one. */
+export async function etcdOver(options: ResolvedEtcdOptions, http: Http): Promise<Consensus> {
+  const consensus = new EtcdConsensus(options, http);
   try {
     await consensus.start();
   } catch (error) {

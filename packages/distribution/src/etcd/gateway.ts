@@ -9,12 +9,8 @@
  * GATEWAY-2: a call that was given more time than `requestMs` is lost as soon as its endpoint is
  *   left, as for the loss of another call.
  */
-import { once } from 'node:events';
-import { Agent as HttpAgent, request as requestHttp } from 'node:http';
-import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
-import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
 import type { Clock, Timer, Timers } from '@ganglion/runtime/contract';
-import type { EtcdTls } from './options.js';
+import type { Http, HttpExchange, HttpResponse } from './http.js';
 
 /** How a call ended. */
 export type Answer<Body> =
@@ -50,7 +46,8 @@ const REFUSAL_KEPT = 1 / 6;
 
 export interface GatewayOptions {
   readonly endpoints: readonly string[];
-  readonly tls?: EtcdTls;
+  /** Is closed with the gateway. */
+  readonly http: Http;
   readonly user?: string;
   readonly password?: string;
   readonly requestMs: number;
@@ -76,14 +73,10 @@ export interface Stream {
 }
 
 /** The messages of an answer, one a line. */
-async function* linesOf(
-  response: IncomingMessage,
-  heard?: () => void,
-): AsyncGenerator<string, void> {
-  response.setEncoding('utf8');
+async function* linesOf(response: HttpResponse, heard?: () => void): AsyncGenerator<string, void> {
   let parts: string[] = [];
   let length = 0;
-  for await (const text of response as AsyncIterable<string>) {
+  for await (const text of response.parts) {
     heard?.();
     const [first = '', ...others] = text.split('\n');
     parts.push(first);
@@ -96,11 +89,6 @@ async function* linesOf(
     if (length > MESSAGE_LENGTH_MAX) throw new RangeError(`a message over ${MESSAGE_LENGTH_MAX}`);
   }
   if (length > 0) yield parts.join('');
-}
-
-async function responseOf(request: ClientRequest): Promise<IncomingMessage> {
-  const [response] = await once(request, 'response') as [IncomingMessage];
-  return response;
 }
 
 /** What Node says of a failure; it has no message for several addresses of one name. */
@@ -138,11 +126,8 @@ function isOutdated(answer: Answer<unknown>): answer is Answer<unknown> & { kind
 /** See the file's header. */
 export class Gateway {
   readonly #options: GatewayOptions;
-  readonly #http: HttpAgent;
-  readonly #https: HttpsAgent;
-  readonly #open = new Set<ClientRequest>();
   /** Those that have more time than `requestMs`, and their endpoints. */
-  readonly #patient = new Map<ClientRequest, string>();
+  readonly #patient = new Map<HttpExchange, string>();
   #at = 0;
   /** Shared by all calls, and kept a while if refused: each costs etcd the hash of a password. */
   #login: Promise<Answer<string>> | undefined;
@@ -150,9 +135,6 @@ export class Gateway {
 
   constructor(options: GatewayOptions) {
     this.#options = options;
-    this.#http = new HttpAgent({ keepAlive: true });
-    // Said here, because an environment variable can change the default.
-    this.#https = new HttpsAgent({ keepAlive: true, ...options.tls, rejectUnauthorized: true });
   }
 
   get endpoint(): string {
@@ -167,9 +149,9 @@ export class Gateway {
     token = '',
     limitMs: number = this.#options.requestMs,
   ): Promise<Answer<Body>> {
-    const { requestMs, timers } = this.#options;
+    const { http, requestMs, timers } = this.#options;
     const { endpoint } = this;
-    const request = this.#request(method, path, body, token);
+    const request = http.send({ method, endpoint, path, body, token });
     if (limitMs > requestMs) this.#patient.set(request, endpoint);
     let lateness: string | undefined;
     const giveUpAfter = (ms: number): Timer => timers.after(ms, () => {
@@ -185,9 +167,9 @@ export class Gateway {
     };
     let answer: Answer<Body> = { kind: 'lost', reason: 'it answers nothing' };
     try {
-      const response = await responseOf(request);
+      const response = await request.response;
       for await (const line of linesOf(response, heard)) {
-        if (isFirst) answer = answerOf(line, response.statusCode);
+        if (isFirst) answer = answerOf(line, response.status);
         isFirst = false;
       }
     } catch (error) {
@@ -221,8 +203,8 @@ export class Gateway {
     const login = await this.login();
     if (login.kind !== 'done') return undefined;
     const { endpoint } = this;
-    const request = this.#request('POST', path, body, login.body);
-    const response = responseOf(request);
+    const token = login.body;
+    const request = this.#options.http.send({ method: 'POST', endpoint, path, body, token });
     let isClosed = false;
     const close = (): void => {
       isClosed = true;
@@ -233,7 +215,7 @@ export class Gateway {
     };
     async function* messages(): AsyncGenerator<unknown, void> {
       try {
-        for await (const line of linesOf(await response, heard)) yield JSON.parse(line);
+        for await (const line of linesOf(await request.response, heard)) yield JSON.parse(line);
       } catch (error) {
         // As gRPC tells of a message that is too large.
         if (error instanceof RangeError) yield { error: { code: RESOURCE_EXHAUSTED } };
@@ -259,9 +241,7 @@ export class Gateway {
 
   /** Ends every call. */
   close(): void {
-    for (const request of this.#open) request.destroy();
-    this.#http.destroy();
-    this.#https.destroy();
+    this.#options.http.close();
   }
 
   /** Goes on to the next endpoint, and logs in anew: a login may be what was wrong. */
@@ -274,8 +254,7 @@ export class Gateway {
   /** Goes on to the next endpoint with the same login: more of them would keep a slow etcd slow. */
   pass(endpoint: string): void {
     // What has silenced one connection may have silenced those that wait, and each would be tried.
-    for (const { freeSockets } of [this.#http, this.#https])
-      for (const socket of Object.values(freeSockets).flat()) socket?.destroy();
+    this.#options.http.dropIdle();
     if (endpoint === this.endpoint) this.#at = (this.#at + 1) % this.#options.endpoints.length;
   }
 
@@ -291,25 +270,5 @@ export class Gateway {
     if (answer.kind === 'done') return { kind: 'done', body: answer.body.token };
     const isOpen = answer.kind === 'refused' && answer.code === FAILED_PRECONDITION;
     return isOpen ? { kind: 'done', body: '' } : answer;
-  }
-
-  #request(
-    method: string,
-    path: string,
-    body: object | undefined,
-    token: string,
-  ): ClientRequest {
-    const url = new URL(path, this.endpoint);
-    const headers: OutgoingHttpHeaders = { 'content-type': 'application/json' };
-    if (token !== '') headers['authorization'] = token;
-    const request = url.protocol === 'https:'
-      ? requestHttps(url, { method, headers, agent: this.#https })
-      : requestHttp(url, { method, headers, agent: this.#http });
-    this.#open.add(request);
-    request.once('close', () => this.#open.delete(request));
-    // Whoever waits for the answer is told; it may have failed before, or after its end.
-    request.on('error', () => undefined);
-    request.end(body === undefined ? undefined : JSON.stringify(body));
-    return request;
   }
 }

@@ -8,6 +8,7 @@ import { etcd as start } from './etcd-consensus.js';
 import { Gateway } from './gateway.js';
 import type { GatewayOptions } from './gateway.js';
 import { base64, GROUP, keyOf, memberKey } from './group-keys.js';
+import { nodeHttp } from './http.js';
 import { requireEtcd } from './server.js';
 
 /** Time passes only where a server lets it. */
@@ -51,8 +52,9 @@ async function answering(answers: Record<string, readonly [number, string]>): Pr
 
 function gatewayTo(endpoints: readonly string[], more: Partial<GatewayOptions> = {}): Gateway {
   const { clock } = virtualTime();
-  const gateway =
-    new Gateway({ endpoints, requestMs: 5_000, leaseMs: 6_000, clock, timers, ...more });
+  const gateway = new Gateway({
+    endpoints, http: nodeHttp(), requestMs: 5_000, leaseMs: 6_000, clock, timers, ...more,
+  });
   cleanups.push(() => gateway.close());
   return gateway;
 }

@@ -9,7 +9,7 @@ import { inRoot } from './bootstrap/paths.mjs';
 import { fail, MISUSED, readIntegers } from './command/options.mjs';
 
 const USAGE = `npm run simulate -- [--seed N] [--seeds N] [--nodes N] [--voters N] [--minutes N]
-                    [--workload W]
+                    [--workload W] [--consensus C] [--victims N]
   --seed N      the first seed; default 1
   --seeds N     how many, one after the other; default 1
   --nodes N     of a cluster, 3 to 64; default 5
@@ -17,32 +17,38 @@ const USAGE = `npm run simulate -- [--seed N] [--seeds N] [--nodes N] [--voters 
   --minutes N   of virtual time; default 10
   --workload W  pairs: actors that talk, a singleton, a store; moves: sharded actors, a tree,
                 a name, links, buffers, systems that leave; load: floods of an actor and
-                steady calls of the log; default pairs`;
+                steady calls of the log; default pairs
+  --consensus C raft, or etcd: a simulated one, which has faults too; default raft
+  --victims N   faults happen to so many nodes only; if these are fewer than half of the
+                voters, the others must go on undisturbed; default all`;
 
 const RANGES = {
   seed: [0, 2 ** 32], seeds: [1, 1e6], nodes: [3, 64], voters: [1, 7], minutes: [1, 10_000],
+  victims: [1, 64],
 };
-const DEFAULTS = { seed: 1, seeds: 1, nodes: 5, voters: 7, minutes: 10 };
+const DEFAULTS = { seed: 1, seeds: 1, nodes: 5, voters: 7, minutes: 10, victims: 64 };
+const CHOICES = { workload: ['pairs', 'moves', 'load'], consensus: ['raft', 'etcd'] };
 
-const options = readIntegers(USAGE, RANGES, DEFAULTS, { workload: ['pairs', 'moves', 'load'] });
+const options = readIntegers(USAGE, RANGES, DEFAULTS, CHOICES);
 if (options.voters % 2 === 0) fail(`--voters is ${options.voters}, must be 1, 3, 5 or 7`, MISUSED);
 
 const module = inRoot('packages/actors/dist/testing/index.js');
 const { simulateActors } = await import(pathToFileURL(module).href);
-const { seeds, nodes, voters: votersMax, minutes, workload } = options;
+const { seed: first, seeds, ...shape } = options;
+const { voters: votersMax, minutes, ...given } = shape;
 const failed = [];
-for (let seed = options.seed; seed < options.seed + seeds; seed += 1) {
+for (let seed = first; seed < first + seeds; seed += 1) {
   const before = process.cpuUsage();
   const startMs = performance.now();
-  const report = await simulateActors({ seed, nodes, votersMax, workload, windows: { minutes } });
+  const report = await simulateActors({ ...given, seed, votersMax, windows: { minutes } });
   const { violations, trace, counts, virtualMs } = report;
   const { user, system } = process.cpuUsage(before);
   const wallMs = performance.now() - startMs;
   const cpuMs = (user + system) / 1_000;
   for (const violation of violations) process.stdout.write(`${violation}\n`);
   if (violations.length > 0) {
-    const again = `--seed ${seed} --nodes ${nodes} --voters ${votersMax} --minutes ${minutes}`;
-    process.stdout.write(`again: npm run simulate -- ${again} --workload ${workload}\n`);
+    const again = Object.entries({ seed, ...shape }).map(([name, value]) => `--${name} ${value}`);
+    process.stdout.write(`again: npm run simulate -- ${again.join(' ')}\n`);
     failed.push(seed);
     process.exitCode = 1;
   }

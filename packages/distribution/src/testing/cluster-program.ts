@@ -28,6 +28,8 @@ export interface SimulatedMember {
   readonly isVictim: boolean;
   readonly parts: HostParts;
   readonly cluster: Cluster;
+  /** Whether its machine has a narrow line now. */
+  isNarrow(): boolean;
   /** True time, which stands still while its machine's process is frozen. */
   awakeMs(): number;
   /**

@@ -14,10 +14,12 @@ import { clusterDefaults } from '../cluster/options.js';
 import type { ClusterProgram, ProgramMaker } from './cluster-program.js';
 import { Degradation } from './degradation.js';
 import { disagreementOf } from './disagreement.js';
+import { SimulatedEtcd } from './etcd/simulated-etcd.js';
 import { Machine } from './machine.js';
 import type { MachineWorld } from './machine.js';
 import { RaftSafety } from './raft-safety.js';
 import { RollChecks } from './roll-checks.js';
+import { SparedProgram } from './spared-program.js';
 import { Trace } from './trace.js';
 
 export interface ClusterSimulationOptions {
@@ -32,7 +34,8 @@ export interface ClusterSimulationOptions {
    */
   readonly faults?: readonly Fault[];
   /**
-   * How many machines they happen to, from the first on.
+   * How many machines they happen to at most, from the first on. If these are fewer than half of
+   * the voters, the others are checked to go on undisturbed (spared-program.ts).
    * @default all
    */
   readonly victims?: number;
@@ -41,6 +44,11 @@ export interface ClusterSimulationOptions {
    * @default 7
    */
   readonly votersMax?: number;
+  /**
+   * Who decides. With `etcd`, the code of `etcd()` calls a simulated one that has faults too.
+   * @default 'raft'
+   */
+  readonly consensus?: 'raft' | 'etcd';
   /**
    * What else runs in each process.
    * @default nothing
@@ -92,6 +100,7 @@ class ClusterSimulation {
     note: (event) => this.#note(event), violate: (sentence) => this.#violate(sentence),
   });
   readonly #degradation: Degradation;
+  readonly #etcd: SimulatedEtcd | undefined;
   readonly #programs: readonly ClusterProgram[];
   readonly #faults: readonly Fault[];
   readonly #victims: number;
@@ -100,16 +109,21 @@ class ClusterSimulation {
 
   constructor({
     seed, nodes, faults = FAULTS, victims = nodes, votersMax = clusterDefaults.votersMax,
-    programs = [],
+    consensus = 'raft', programs = [],
   }: ClusterSimulationOptions) {
     this.#faults = faults;
-    this.#victims = victims;
-    this.#votersMax = votersMax;
+    this.#victims = Math.min(victims, nodes);
+    this.#votersMax = consensus === 'etcd' ? Infinity : votersMax;
     this.#random = seededRandom(seed);
     this.#degradation = new Degradation(this.#random.fork('degradation'));
     const { timers } = this.#time;
-    this.#programs = programs.map((make, n) => make(this.#sceneOf(n)));
+    const spared: ProgramMaker = (scene) => new SparedProgram(scene, consensus);
+    const all = 2 * victims < Math.min(nodes, this.#votersMax) ? [...programs, spared] : programs;
+    this.#programs = all.map((make, n) => make(this.#sceneOf(n)));
     this.#network = new SimulatedNetwork({ timers, random: this.#random.fork('network') });
+    const etcd = this.#etcd = consensus === 'etcd'
+      ? new SimulatedEtcd(this.#time, this.#random.fork('etcd'), this.#network)
+      : undefined;
     const world: MachineWorld = {
       time: this.#time,
       random: this.#random,
@@ -118,7 +132,9 @@ class ClusterSimulation {
       rolls: this.#rolls,
       programs: this.#programs,
       machines: this.#machines,
-      deciding: (id) => ({ votersMax, witness: this.#safety.witness(id) }),
+      deciding: (id, parts) => (etcd === undefined
+        ? { votersMax, witness: this.#safety.witness(id) }
+        : { consensus: (group) => etcd.connect(group, parts) }),
       violate: (sentence) => this.#violate(sentence),
     };
     for (let n = 0; n < nodes; n += 1)
@@ -144,7 +160,7 @@ class ClusterSimulation {
       this.#violate(`an uncaught error: ${error instanceof Error ? error.stack : String(error)}`);
     });
     const counts = this.#programs.map((program) => program.finish());
-    counts.push(this.#safety.counts, this.#degradation.counts);
+    counts.push(this.#etcd?.counts ?? this.#safety.counts, this.#degradation.counts);
     return {
       trace: this.#trace.hash,
       violations: [...this.#violations],
@@ -159,17 +175,20 @@ class ClusterSimulation {
       ? window > windows
       : this.#time.clock.monotonicMs() >= windows.minutes * 60_000);
     for (const machine of this.#machines) machine.start();
+    // A founding takes all, so the spared could not do without the victims.
+    if (this.#victims < this.#machines.length) await this.#heal(0);
     for (let window = 1; !isOver(window); window += 1) {
       this.#isHealed = false;
       // An only voter takes the cluster with it.
-      if (window > 1 && this.#votersMax > 1) await this.#any().loseDisk();
-      for (const { host } of this.#machines) this.#degradation.begin(host);
+      if (window > 1 && this.#votersMax > 1) await this.#any(this.#victims).loseDisk();
+      for (const { host, isVictim } of this.#machines) if (isVictim) this.#degradation.begin(host);
       await this.#trouble();
       for (const { host } of this.#machines) {
         this.#degradation.end(host);
         host.thaw();
       }
       this.#network.heal();
+      this.#etcd?.heal();
       this.#isHealed = true;
       await this.#heal(window);
       for (const program of this.#programs) program.checkWindow?.(window);
@@ -190,6 +209,7 @@ class ClusterSimulation {
       await this.#time.run(Math.min(leftMs, quietMs));
       if (quietMs >= leftMs) return;
       if (kinds.length > 0) await this.#fail(kinds[this.#random.below(kinds.length)] as Fault);
+      if (this.#etcd !== undefined && this.#random.below(2) === 0) this.#failEtcd(this.#etcd);
     }
   }
 
@@ -218,15 +238,32 @@ class ClusterSimulation {
     const machine = this.#any(this.#victims);
     this.#note(`${fault} ${machine.id}`);
     if (fault === 'heal') this.#network.heal();
-    else if (fault === 'cut') this.#network.cut(machine.id, this.#any().id);
+    else if (fault === 'cut') this.#cut(machine, this.#any());
     else if (fault === 'silence') this.#network.silence(machine.id);
     else if (fault === 'freeze') this.#freeze(machine);
     else if (fault === 'leave') machine.leave();
     else if (fault === 'crash') await machine.crash();
-    else for (const { id } of this.#machines) {
-      this.#network.cut(machine.id, id);
-      this.#network.cut(id, machine.id);
+    else this.#part(machine, this.#machines.map(({ id }) => id));
+  }
+
+  /** In etcd itself, or on a machine's way to some of its members. */
+  #failEtcd(etcd: SimulatedEtcd): void {
+    this.#note('a fault of etcd');
+    if (this.#random.below(3) > 0) etcd.fail(this.#victims < this.#machines.length);
+    else this.#part(this.#any(this.#victims), etcd.hosts.filter(() => this.#random.below(4) > 0));
+  }
+
+  #part({ id }: Machine, hosts: readonly string[]): void {
+    for (const host of hosts) {
+      this.#network.cut(id, host);
+      this.#network.cut(host, id);
     }
+  }
+
+  /** One way. The way back from another victim is that one's fault. */
+  #cut(machine: Machine, other: Machine): void {
+    if (other.isVictim || this.#random.below(2) === 0) this.#network.cut(machine.id, other.id);
+    else this.#network.cut(other.id, machine.id);
   }
 
   #freeze({ host }: Machine): void {

@@ -23,6 +23,7 @@ export class Degradation {
   readonly #random: Random;
   /** How late a duplicate comes at most, by machine; 0 where none does. */
   readonly #duplicateMs = new Map<string, number>();
+  readonly #narrow = new Set<string>();
 
   constructor(random: Random) {
     this.#random = random;
@@ -40,13 +41,21 @@ export class Degradation {
     if (condition.diskMs > 0) this.counts.slowDisks += 1;
     if (condition.fullShare > 0) this.counts.fullDisks += 1;
     if (condition.networkMs > 0) this.counts.slowLinks += 1;
-    if (condition.bytesPerMs < Infinity) this.counts.narrowLinks += 1;
+    if (condition.bytesPerMs < Infinity) {
+      this.counts.narrowLinks += 1;
+      this.#narrow.add(host.name);
+    }
     this.#duplicateMs.set(host.name, this.#draw(DELAYS_MS, delay) ?? 0);
   }
 
   end(host: SimulatedHost): void {
     host.degrade({});
     this.#duplicateMs.delete(host.name);
+    this.#narrow.delete(host.name);
+  }
+
+  isNarrow({ name }: SimulatedHost): boolean {
+    return this.#narrow.has(name);
   }
 
   /** For the node in a process of this machine. */

@@ -32,6 +32,11 @@ export interface MachineWorld {
 
 const DOWN_MS_MAX = 15_000;
 const PAUSE_MS = 500;
+/** What may end a join or a leave, beside a full disk: nobody decides, or it is removed. */
+const EXPECTED: readonly string[] = [
+  'DISTRIBUTION_NO_QUORUM', 'DISTRIBUTION_STOPPED', 'DISTRIBUTION_CLUSTER_UNREACHABLE',
+  'DISTRIBUTION_ETCD_UNREACHABLE',
+];
 
 function isDiskFull(error: unknown): boolean {
   if (error instanceof DistributionError) return isDiskFull(error.cause);
@@ -150,6 +155,7 @@ export class Machine {
     const member = {
       id, start, nodes: machines.length, isVictim, parts, cluster,
       leave: (depart: () => Promise<void>) => this.leave(depart),
+      isNarrow: () => degradation.isNarrow(host),
       awakeMs: () => host.awakeMs,
     };
     await Promise.all(programs.map((program) => program.run(member)));
@@ -166,11 +172,9 @@ export class Machine {
     });
   }
 
-  /** Only what a cluster without a majority, a removal or a full disk may do to a node. */
   #expect(error: unknown): void {
-    const isExpected = error instanceof DistributionError && (
-      ['DISTRIBUTION_NO_QUORUM', 'DISTRIBUTION_STOPPED', 'DISTRIBUTION_CLUSTER_UNREACHABLE']
-        .includes(error.code) || (this.#hasLostDisk && error.code === 'DISTRIBUTION_JOIN_REFUSED'));
+    const isExpected = error instanceof DistributionError && (EXPECTED.includes(error.code) ||
+      (this.#hasLostDisk && error.code === 'DISTRIBUTION_JOIN_REFUSED'));
     if (isExpected || isDiskFull(error)) return;
     this.#world.violate(`${this.id} ended: ${String(error)}`);
   }

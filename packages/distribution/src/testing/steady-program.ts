@@ -9,8 +9,8 @@
  */
 import type { Consensus, Lease } from '../contract.js';
 import { topic } from '../cluster/topic.js';
-import { DistributionError } from '../errors.js';
 import type { ClusterProgram, SimulatedMember, SimulationScene } from './cluster-program.js';
+import { expectedCode } from './expected-code.js';
 
 /** More than a lease lasts that is not renewed. */
 const CALM_MS = 12_000;
@@ -18,8 +18,6 @@ const CALL_MS_MAX = 2_000;
 const LOOK_MS = 100;
 /** Small: a snapshot is taken every few KiB here, and has all commands so far. */
 const COMMAND = new Uint8Array(8);
-const EXPECTED: readonly string[] =
-  ['DISTRIBUTION_NO_QUORUM', 'DISTRIBUTION_OUTCOME_UNKNOWN', 'DISTRIBUTION_STOPPED'];
 
 /** Calls of one kind, which do not wait for each other. */
 interface Habit {
@@ -170,12 +168,6 @@ class SteadyProgram implements ClusterProgram {
   #troubleNow(text: string): Process['trouble'] {
     return { text, atMs: this.#scene.clock.monotonicMs() };
   }
-}
-
-/** @throws the error, unless faults explain it */
-function expectedCode(error: unknown): string {
-  if (error instanceof DistributionError && EXPECTED.includes(error.code)) return error.code;
-  throw error;
 }
 
 /** See the file's header. */

@@ -3,7 +3,9 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { inRoot } from '../bootstrap/paths.mjs';
+import { capabilities } from '../test/capabilities.mjs';
 import { makeFolder } from './command.mjs';
+import { quickElections, startEtcd } from './etcd-servers.mjs';
 import { faultyLink } from './faulty-link.mjs';
 import { freePorts } from './free-ports.mjs';
 
@@ -235,4 +237,24 @@ test.each([
   expect(await launch('a', 'tcp://127.0.0.1:0', '--found', flag).ended)
     .toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining(text) });
   expect(existsSync(place.path('nodes'))).toBe(false);
+});
+
+const hasEtcd = capabilities(inRoot()).includes('etcd');
+
+test.runIf(hasEtcd)('of two on etcd, one goes on', LONG, async () => {
+  place = makeFolder();
+  const servers = await startEtcd(1, { flags: quickElections });
+  onTestFinished(() => servers.stop());
+  const etcd = `--etcd=${servers.endpoints[0]}`;
+  const [first, second] = await freeAddresses(2);
+  const a = await start('a', first, etcd, '--found');
+  await a.waitForOutput('stdout', 'it takes two nodes to survive the loss of any one\n');
+  await a.waitForOutput('stdout', 'in the book: a\n');
+  const b = await start('b', second, etcd, '--join', first);
+  await b.waitForOutput('stdout', 'in the book: a, b\n');
+  a.child.kill('SIGKILL');
+  await b.waitForOutput('stdout', 'node       a is gone\n');
+  b.child.kill('SIGINT');
+  const { status, stdout } = await b.ended;
+  expect([status, stdout.includes('it takes')]).toEqual([0, false]);
 });

@@ -1,5 +1,6 @@
 /** Runs a node with a person watching: what `ganglion node` does. */
 import { once } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 
 import { ActorsError, describeEvent } from '@ganglion/actors';
@@ -134,11 +135,15 @@ export async function runNode(
     .catch((error: unknown) => Promise.reject(refusalOf(error)));
   interrupt ??= interrupted(end.signal);
   const stop = Promise.race([interrupt, system.stopping.then(() => 'stopping' as const)]);
-  terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
-  tellIfTooFew(terminal, system, options.consensus !== undefined);
+  const isWanted = await Promise.race([interrupt.then(() => false), setImmediate(true)]);
+  if (isWanted) {
+    terminal.labelled('ready', `node ${id} of cluster ${cluster} at ${listen}`, 'green');
+    tellIfTooFew(terminal, system, options.consensus !== undefined);
+  }
   const ending = windingUp(terminal);
   try {
-    const started = Promise.resolve(start?.(system, id, ending.signal)).catch((error: unknown) => {
+    const work = isWanted ? start?.(system, id, ending.signal) : undefined;
+    const started = Promise.resolve(work).catch((error: unknown) => {
       if (!ending.signal.aborted || !isAbort(error)) throw error;
     });
     await Promise.race([started, stop]);

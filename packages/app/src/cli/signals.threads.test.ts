@@ -137,7 +137,7 @@ it('and so does one that was let in, and has yet to open its log', async () => {
   const founder = node('export function start() {}');
   await founder.says('ready');
   const [seed] = /tcp:\S+/.exec(founder.text()) ?? [];
-  const { says, end } = node(`
+  const { says, text, end } = node(`
     import { mkdirSync, watch } from 'node:fs';
     mkdirSync('nodes/b', { recursive: true });
     const watcher = watch('nodes/b', (_, name) => {
@@ -145,9 +145,10 @@ it('and so does one that was let in, and has yet to open its log', async () => {
       watcher.close();
       process.kill(process.pid, 'SIGTERM');
     });
-    export function start() {}`, ['--id=b', `--join=${seed}`]);
+    export const start = () => console.log('starts');`, ['--id=b', `--join=${seed}`]);
   await expect.poll(end).toBe(0);
   await says('node b has left the cluster');
+  expect(text()).not.toMatch(/ready|starts/);
 });
 
 it('Ctrl-C ends a node that waits for its seeds', async () => {

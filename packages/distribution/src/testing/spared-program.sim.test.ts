@@ -4,10 +4,11 @@
  */
 import { afterEach, expect, test, vi } from 'vitest';
 import { SecondOpinions } from '../cluster/second-opinions.js';
+import { toldOf } from '../fixtures/mistakes.js';
+import type { Mistake } from '../fixtures/mistakes.js';
 import { Roster } from '../membership/roster.js';
 import { RaftNode } from '../raft/raft-node.js';
 import { simulateCluster } from './cluster-simulation.js';
-import type { ClusterSimulationOptions } from './cluster-simulation.js';
 import { storeProgram } from './store-program.js';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -40,13 +41,6 @@ function keepFirstLeader(): void {
   });
 }
 
-interface Mistake {
-  readonly what: string;
-  readonly make: () => void;
-  readonly options?: Partial<ClusterSimulationOptions>;
-  readonly sentence: RegExp;
-}
-
 const MISTAKES: readonly Mistake[] = [
   {
     what: 'SPARED-1: a removal without a second opinion',
@@ -64,15 +58,6 @@ const MISTAKES: readonly Mistake[] = [
   { what: 'SPARED-3: an outage', make: keepFirstLeader, sentence: /for 8000 ms n[12] cannot read/ },
 ];
 
-/** Seeds until the mistake has had its chance. */
-const TRIES = 200;
-
-test.each(MISTAKES)('$what is found', async ({ make, options, sentence }) => {
-  make();
-  let found: string | undefined;
-  for (let seed = 1; seed <= TRIES && found === undefined; seed += 1) {
-    const report = await simulateCluster({ seed, nodes: 3, victims: 1, windows: 1, ...options });
-    found = report.violations.find((violation) => sentence.test(violation));
-  }
-  expect(found).toMatch(sentence);
+test.each(MISTAKES)('$what is found', async (mistake) => {
+  expect(await toldOf(mistake, { nodes: 3, victims: 1, windows: 1 })).toMatch(mistake.sentence);
 });

@@ -6,25 +6,22 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { Gateway } from '../../etcd/gateway.js';
 import { Reads } from '../../etcd/reads.js';
 import { Grant } from '../../etcd/session.js';
+import { toldOf } from '../../fixtures/mistakes.js';
+import type { Mistake } from '../../fixtures/mistakes.js';
 import { simulateCluster } from '../cluster-simulation.js';
-import type { ClusterSimulationOptions, ClusterSimulationReport } from '../cluster-simulation.js';
 import { leaseProgram } from '../lease-program.js';
 import { storeProgram } from '../store-program.js';
 
 afterEach(() => void vi.restoreAllMocks());
 
-function simulate(
-  seed: number,
-  options: Partial<ClusterSimulationOptions> = {},
-): Promise<ClusterSimulationReport> {
-  const programs = [storeProgram, leaseProgram];
-  return simulateCluster({ seed, nodes: 3, windows: 2, consensus: 'etcd', programs, ...options });
-}
+const USUAL =
+  { nodes: 3, windows: 2, consensus: 'etcd', programs: [storeProgram, leaseProgram] } as const;
 
 test('CLUSTER-C9, SIMULATED-ETCD-1: clusters on etcd keep their promises', async () => {
   const met = { leases: 0, lateCalls: 0, compactedWatches: 0 };
   for (let seed = 1; seed <= 40; seed += 1) {
-    const { violations, counts } = await simulate(seed, { nodes: seed % 4 === 0 ? 5 : 3 });
+    const nodes = seed % 4 === 0 ? 5 : 3;
+    const { violations, counts } = await simulateCluster({ ...USUAL, seed, nodes });
     expect(violations, `seed ${seed}`).toEqual([]);
     for (const name of ['leases', 'lateCalls', 'compactedWatches'] as const)
       met[name] += counts[name] ?? 0;
@@ -33,7 +30,8 @@ test('CLUSTER-C9, SIMULATED-ETCD-1: clusters on etcd keep their promises', async
 });
 
 test('CLUSTER-C9: a seed gives the same run again', async () => {
-  expect(await simulate(1)).toEqual(await simulate(1));
+  const options = { ...USUAL, seed: 1 };
+  expect(await simulateCluster(options)).toEqual(await simulateCluster(options));
 });
 
 function overrateGrants(): void {
@@ -54,13 +52,6 @@ function writeWithoutCondition(): void {
   });
 }
 
-interface Mistake {
-  readonly what: string;
-  readonly make: () => void;
-  readonly options?: Partial<ClusterSimulationOptions>;
-  readonly sentence: RegExp;
-}
-
 const MISTAKES: readonly Mistake[] = [
   {
     what: 'a holder that counts on its session for too long',
@@ -78,13 +69,6 @@ const MISTAKES: readonly Mistake[] = [
   },
 ];
 
-/** Seeds until the mistake has had its chance. */
-const TRIES = 200;
-
-test.each(MISTAKES)('$what is found', async ({ make, options, sentence }) => {
-  make();
-  let found: string | undefined;
-  for (let seed = 1; seed <= TRIES && found === undefined; seed += 1)
-    found = (await simulate(seed, options)).violations.find((text) => sentence.test(text));
-  expect(found).toMatch(sentence);
+test.each(MISTAKES)('$what is found', async (mistake) => {
+  expect(await toldOf(mistake, USUAL)).toMatch(mistake.sentence);
 });

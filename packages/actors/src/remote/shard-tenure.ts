@@ -9,6 +9,8 @@
  *   key: they go on under a second lease, and the shard's is released (decision 0054).
  * SHARD-8 (CLUSTER-C6): a holder starts an actor only if, since it has had the shard's lease, it
  *   has had the second one too, or who has that has said that the key is no straggler's.
+ * SHARD-10: a node leaves the line for a shard that belongs elsewhere. Else the lease would pass
+ *   through it at the next move, and stay for its whole time if the node has died since.
  */
 import type { Lease } from '@ganglion/distribution/contract';
 import type { IdWords } from '../spawn.js';
@@ -68,6 +70,8 @@ export class ShardTenure {
   /** Who has asked for one of them: its mail, and exits for it, may be on their way. */
   readonly #users = new Set<Peer>();
   readonly #over = new AbortController();
+  /** Ends the wait for the shard's lease. */
+  readonly #wish = new AbortController();
   #state: State = 'wanted';
   /** What its actors run under. */
   #lease: Lease | undefined;
@@ -91,9 +95,9 @@ export class ShardTenure {
 
   /** Once. */
   async contend(): Promise<void> {
-    const lease = await this.#parts.leases.take(this.#name, () => this.#lose());
-    // The system stops.
-    if (lease === undefined) return;
+    const lease = await this.#parts.leases.take(this.#name, () => this.#lose(), this.#wish.signal);
+    // Unless the wish has ended, the system stops.
+    if (lease === undefined) return this.#wish.signal.aborted ? this.#end() : undefined;
     this.#lease = lease;
     this.#epoch = lease.epoch;
     if (!lease.isHeld() || !this.#isHome) return this.#end();
@@ -124,7 +128,8 @@ export class ShardTenure {
 
   /** Gives the shard up if it belongs elsewhere. */
   review(): void {
-    if (this.#state === 'waiting' && !this.#isHome) void this.#end();
+    if (this.#state === 'wanted' && !this.#isHome) this.#wish.abort();
+    else if (this.#state === 'waiting' && !this.#isHome) void this.#end();
     else if (this.#isServing && !this.#isHome && !this.#mustStay) void this.#giveUp();
   }
 

@@ -24,8 +24,8 @@ export interface SimulatedMember {
   readonly start: number;
   /** How many the cluster has. */
   readonly nodes: number;
-  /** Whether faults happen to its machine. */
-  readonly isVictim: boolean;
+  /** It is of a majority that has no faults, and is to go on undisturbed: programs add none. */
+  readonly isSpared: boolean;
   readonly parts: HostParts;
   readonly cluster: Cluster;
   /** Whether its machine has a narrow line now. */
@@ -34,7 +34,7 @@ export interface SimulatedMember {
   awakeMs(): number;
   /**
    * As the fault `leave`, but by a call of the program's, which settles as the node's own does.
-   * Does nothing while a disk is lost, or the process frozen.
+   * Does nothing while a disk is lost, or if the process is frozen or spared.
    */
   leave(depart: () => Promise<void>): void;
 }

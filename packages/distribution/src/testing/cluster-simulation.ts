@@ -34,8 +34,8 @@ export interface ClusterSimulationOptions {
    */
   readonly faults?: readonly Fault[];
   /**
-   * How many machines they happen to at most, from the first on. If these are fewer than half of
-   * the voters, the others are checked to go on undisturbed (spared-program.ts).
+   * How many machines they happen to, at least 1, from the first on. If these are fewer than
+   * half of the voters, the others are checked to go on undisturbed (spared-program.ts).
    * @default all
    */
   readonly victims?: number;
@@ -103,7 +103,8 @@ class ClusterSimulation {
   readonly #etcd: SimulatedEtcd | undefined;
   readonly #programs: readonly ClusterProgram[];
   readonly #faults: readonly Fault[];
-  readonly #victims: number;
+  readonly #victims: readonly Machine[];
+  readonly #sparesOthers: boolean;
   readonly #votersMax: number;
   #isHealed = false;
 
@@ -112,13 +113,13 @@ class ClusterSimulation {
     consensus = 'raft', programs = [],
   }: ClusterSimulationOptions) {
     this.#faults = faults;
-    this.#victims = Math.min(victims, nodes);
     this.#votersMax = consensus === 'etcd' ? Infinity : votersMax;
     this.#random = seededRandom(seed);
     this.#degradation = new Degradation(this.#random.fork('degradation'));
     const { timers } = this.#time;
     const spared: ProgramMaker = (scene) => new SparedProgram(scene, consensus);
-    const all = 2 * victims < Math.min(nodes, this.#votersMax) ? [...programs, spared] : programs;
+    this.#sparesOthers = 2 * victims < Math.min(nodes, this.#votersMax);
+    const all = this.#sparesOthers ? [...programs, spared] : programs;
     this.#programs = all.map((make, n) => make(this.#sceneOf(n)));
     this.#network = new SimulatedNetwork({ timers, random: this.#random.fork('network') });
     const etcd = this.#etcd = consensus === 'etcd'
@@ -138,7 +139,8 @@ class ClusterSimulation {
       violate: (sentence) => this.#violate(sentence),
     };
     for (let n = 0; n < nodes; n += 1)
-      this.#machines.push(new Machine(world, `n${n}`, n < victims));
+      this.#machines.push(new Machine(world, `n${n}`, this.#sparesOthers && n >= victims));
+    this.#victims = this.#machines.slice(0, victims);
   }
 
   #sceneOf(program: number): Parameters<ProgramMaker>[0] {
@@ -176,12 +178,12 @@ class ClusterSimulation {
       : this.#time.clock.monotonicMs() >= windows.minutes * 60_000);
     for (const machine of this.#machines) machine.start();
     // A founding takes all, so the spared could not do without the victims.
-    if (this.#victims < this.#machines.length) await this.#heal(0);
+    if (this.#sparesOthers) await this.#await('founding', () => this.#disagreement());
     for (let window = 1; !isOver(window); window += 1) {
       this.#isHealed = false;
       // An only voter takes the cluster with it.
       if (window > 1 && this.#votersMax > 1) await this.#any(this.#victims).loseDisk();
-      for (const { host, isVictim } of this.#machines) if (isVictim) this.#degradation.begin(host);
+      for (const { host } of this.#victims) this.#degradation.begin(host);
       await this.#trouble();
       for (const { host } of this.#machines) {
         this.#degradation.end(host);
@@ -190,7 +192,8 @@ class ClusterSimulation {
       this.#network.heal();
       this.#etcd?.heal();
       this.#isHealed = true;
-      await this.#heal(window);
+      const sinceMs = this.#time.clock.monotonicMs();
+      await this.#await(`window ${window}`, () => this.#missing(sinceMs));
       for (const program of this.#programs) program.checkWindow?.(window);
     }
   }
@@ -213,19 +216,23 @@ class ClusterSimulation {
     }
   }
 
-  async #heal(window: number): Promise<void> {
-    const sinceMs = this.#time.clock.monotonicMs();
+  /** Lets time pass until nothing is missing. */
+  async #await(what: string, missing: () => string | undefined): Promise<void> {
     for (let passedMs = 0; passedMs < HEALED_MS_MAX; passedMs += LOOK_MS) {
       await this.#time.run(LOOK_MS);
-      if (this.#missing(sinceMs) === undefined) return;
+      if (missing() === undefined) return;
     }
-    this.#violate(`window ${window}: ${this.#missing(sinceMs)} after ${HEALED_MS_MAX} ms`);
+    this.#violate(`${what}: ${missing()} after ${HEALED_MS_MAX} ms`);
+  }
+
+  #disagreement(): string | undefined {
+    const leaving = this.#machines.find(({ isLeaving }) => isLeaving);
+    if (leaving !== undefined) return `${leaving.id} is leaving`;
+    return disagreementOf(this.#machines, this.#votersMax);
   }
 
   #missing(sinceMs: number): string | undefined {
-    const leaving = this.#machines.find(({ isLeaving }) => isLeaving);
-    if (leaving !== undefined) return `${leaving.id} is leaving`;
-    const disagreement = disagreementOf(this.#machines, this.#votersMax);
+    const disagreement = this.#disagreement();
     if (disagreement !== undefined) return disagreement;
     for (const program of this.#programs) {
       const missing = program.missing(sinceMs);
@@ -249,7 +256,7 @@ class ClusterSimulation {
   /** In etcd itself, or on a machine's way to some of its members. */
   #failEtcd(etcd: SimulatedEtcd): void {
     this.#note('a fault of etcd');
-    if (this.#random.below(3) > 0) etcd.fail(this.#victims < this.#machines.length);
+    if (this.#random.below(3) > 0) etcd.fail(this.#sparesOthers);
     else this.#part(this.#any(this.#victims), etcd.hosts.filter(() => this.#random.below(4) > 0));
   }
 
@@ -262,7 +269,8 @@ class ClusterSimulation {
 
   /** One way. The way back from another victim is that one's fault. */
   #cut(machine: Machine, other: Machine): void {
-    if (other.isVictim || this.#random.below(2) === 0) this.#network.cut(machine.id, other.id);
+    const isOutward = this.#victims.includes(other) || this.#random.below(2) === 0;
+    if (isOutward) this.#network.cut(machine.id, other.id);
     else this.#network.cut(other.id, machine.id);
   }
 
@@ -272,8 +280,8 @@ class ClusterSimulation {
     this.#time.timers.after(this.#random.below(msMax), () => host.thaw());
   }
 
-  #any(count = this.#machines.length): Machine {
-    return this.#machines[this.#random.below(count)] as Machine; // there are some
+  #any(machines: readonly Machine[] = this.#machines): Machine {
+    return machines[this.#random.below(machines.length)] as Machine; // there are some
   }
 
   #note(event: string): void {

@@ -46,11 +46,10 @@ function isDiskFull(error: unknown): boolean {
 /** See the file's header. */
 export class Machine {
   readonly id: string;
-  /** Whether faults happen to it. */
-  readonly isVictim: boolean;
   host: SimulatedHost;
   cluster: Cluster | undefined;
   readonly #world: MachineWorld;
+  readonly #isSpared: boolean;
   #address: string;
   #starts = 0;
   #isUp = false;
@@ -59,10 +58,11 @@ export class Machine {
   /** Calls of `leave` in this start that were not rejected. */
   #leaves = 0;
 
-  constructor(world: MachineWorld, id: string, isVictim: boolean) {
+  /** @param isSpared as `SimulatedMember` has it */
+  constructor(world: MachineWorld, id: string, isSpared: boolean) {
     this.#world = world;
     this.id = id;
-    this.isVictim = isVictim;
+    this.#isSpared = isSpared;
     this.#address = id;
     this.host = this.#host(id);
   }
@@ -103,7 +103,7 @@ export class Machine {
   /** Not while a disk is lost: whoever goes then may be the last to know what was on it. */
   leave(depart?: () => Promise<void>): void {
     const { cluster, host } = this;
-    if (cluster === undefined || host.isFrozen) return;
+    if (cluster === undefined || host.isFrozen || this.#isSpared) return;
     if (this.#world.machines.some((machine) => machine.#hasLostDisk)) return;
     const starts = this.#starts;
     const restart = async (): Promise<void> => {
@@ -126,7 +126,7 @@ export class Machine {
   /** What a process does until it crashes; then none of its promises is settled any more. */
   async #join(): Promise<void> {
     const { random, degradation, rolls, programs, machines, deciding } = this.#world;
-    const { id, host, isVictim } = this;
+    const { id, host } = this;
     const start = this.#starts;
     const parts = host.start();
     const load = { cpuUsage: 0, memoryUsage: 0, gpuUsage: [], networkBandwidth: 0 };
@@ -153,7 +153,7 @@ export class Machine {
     rolls.follow(cluster, start);
     void cluster.ended.then((reason) => reason && this.#restart(reason));
     const member = {
-      id, start, nodes: machines.length, isVictim, parts, cluster,
+      id, start, nodes: machines.length, isSpared: this.#isSpared, parts, cluster,
       leave: (depart: () => Promise<void>) => this.leave(depart),
       isNarrow: () => degradation.isNarrow(host),
       awakeMs: () => host.awakeMs,

@@ -45,7 +45,7 @@ export class SparedProgram implements ClusterProgram {
 
   async run(member: SimulatedMember): Promise<void> {
     this.#members.set(member.id, member);
-    if (member.isVictim) return;
+    if (!member.isSpared) return;
     member.cluster.onChange(({ kind, id }) => {
       if (kind === 'suspect' && this.#isSpared(id)) this.#violate(`${member.id} suspects ${id}`);
     });
@@ -114,7 +114,7 @@ export class SparedProgram implements ClusterProgram {
   }
 
   #isSpared(id: string): boolean {
-    return this.#members.get(id)?.isVictim === false;
+    return this.#members.get(id)?.isSpared === true;
   }
 
   #violate(what: string): void {

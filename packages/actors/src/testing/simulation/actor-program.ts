@@ -29,6 +29,7 @@ interface Process {
   readonly id: string;
   /** Node and start. */
   readonly name: string;
+  readonly isSpared: boolean;
   readonly random: Random;
   readonly woken: WokenSystem;
   readonly singleton: ActorRef<typeof Holder>;
@@ -101,13 +102,13 @@ export class ActorProgram implements ClusterProgram {
   }
 
   async #begin(member: SimulatedMember): Promise<Process> {
-    const { id, start } = member;
+    const { id, start, isSpared } = member;
     const { woken, random } = await memberSystem(member, [Talker, Holder], this.#breakage);
     const name = `${id}.${start}`;
     this.#asks.begin(name, member.awakeMs);
     const { singleton } = woken.system;
     const process: Process = {
-      id, name, random, woken, talkers: new Map(), found: new Map(), provenMs: 0,
+      id, name, isSpared, random, woken, talkers: new Map(), found: new Map(), provenMs: 0,
       singleton: singleton('holder', Holder, { witness: this.#witness, process: name }),
     };
     for (const talker of TALKERS) this.#startTalker(process, talker);
@@ -145,7 +146,7 @@ export class ActorProgram implements ClusterProgram {
         return;
       case 2:
       case 3:
-        void this.#ask(process, this.#find(process, node, name), `${node} ${name}`);
+        void this.#ask(process, this.#find(process, node, name), node, name);
         return;
       case 4:
         void this.#asks.follow(process.name, 'the singleton', () => singleton.ask.epoch());
@@ -156,7 +157,7 @@ export class ActorProgram implements ClusterProgram {
         return;
       case 7:
         if (random.below(4) === 0) this.#replace(process, name);
-        if (random.below(8) === 0) woken.stall(random.below(STALL_MS_MAX));
+        if (random.below(8) === 0 && !process.isSpared) woken.stall(random.below(STALL_MS_MAX));
         return;
       default:
         talker.tell.call({ node, name, times });
@@ -178,7 +179,7 @@ export class ActorProgram implements ClusterProgram {
     const given = { witness: this.#witness, process: name, name: 'guest' };
     const guest = system.spawnOn(node, Talker, given);
     talkers.get('t0')?.tell.meet({ other: guest, times: 3 });
-    void this.#ask(process, guest, `a guest on ${node}`).then(() => {
+    void this.#ask(process, guest, node, 'guest').then(() => {
       if (guest.alive) guest.tell.quit();
     });
   }
@@ -191,9 +192,16 @@ export class ActorProgram implements ClusterProgram {
     this.#startTalker(process, name);
   }
 
-  async #ask(process: Process, talker: ActorRef<typeof Talker>, text: string): Promise<boolean> {
-    const number = (this.#lastNumber += 1);
-    const answer = await this.#asks.follow(process.name, text, () => talker.ask.echo({ number }));
+  async #ask(
+    process: Process,
+    talker: ActorRef<typeof Talker>,
+    node: string,
+    name: string,
+  ): Promise<boolean> {
+    const [text, number] = [`${node} ${name}`, this.#lastNumber += 1];
+    const isSpared = process.isSpared && this.#processes.get(node)?.isSpared === true;
+    const ask = (): Promise<number> => talker.ask.echo({ number });
+    const answer = await this.#asks.follow(process.name, text, ask, isSpared);
     if (answer !== undefined && answer !== number)
       this.#scene.violate(`${text} answered ${answer} to ${number}`);
     return answer === number;
@@ -204,7 +212,7 @@ export class ActorProgram implements ClusterProgram {
     const { name, singleton } = process;
     const sinceMs = this.#scene.clock.monotonicMs();
     const others = [...this.#processes.keys()].map((node) =>
-      this.#ask(process, this.#find(process, node, 't1'), `${node} t1`));
+      this.#ask(process, this.#find(process, node, 't1'), node, 't1'));
     const epoch = await this.#asks.follow(name, 'the singleton', () => singleton.ask.epoch());
     const areReached = (await Promise.all(others)).every((isReached) => isReached);
     if (areReached && epoch === this.#turns.epoch) process.provenMs = sinceMs;

@@ -3,6 +3,7 @@
  *
  * ASKS-1: each ends within its time-out, by its answer or an error with a code, unless its process
  *   ends before. The time in which that is frozen does not count.
+ * ASKS-2: one between processes that are spared does not fail for time or reach.
  */
 import assert from 'node:assert/strict';
 import type { Clock } from '@ganglion/runtime/contract';
@@ -13,6 +14,8 @@ export interface AskLedgerParts {
   note(event: string): void;
   violate(sentence: string): void;
 }
+
+const SILENCES: ReadonlySet<string> = new Set(['ACTORS_ASK_TIMEOUT', 'ACTORS_UNREACHABLE']);
 
 interface Asked {
   readonly process: string;
@@ -44,8 +47,17 @@ export class AskLedger {
     this.#awakeMs.set(process, awakeMs);
   }
 
-  /** Follows an ask to its end. @returns its answer, or undefined if it failed as it may */
-  async follow<T>(process: string, text: string, ask: () => Promise<T>): Promise<T | undefined> {
+  /**
+   * Follows an ask to its end.
+   * @param isSpared at both ends
+   * @returns its answer, or undefined if it failed
+   */
+  async follow<T>(
+    process: string,
+    text: string,
+    ask: () => Promise<T>,
+    isSpared = false,
+  ): Promise<T | undefined> {
     const { clock, note, violate } = this.#parts;
     const awakeMs = this.#awakeMs.get(process);
     assert(awakeMs !== undefined, 'who asks has begun');
@@ -58,7 +70,8 @@ export class AskLedger {
       return await ask();
     } catch (error) {
       const isTyped = error instanceof ActorsError;
-      if (!isTyped) violate(`${text}: an ask of ${process} ended with ${String(error)}`);
+      const isExcused = isTyped && !(isSpared && SILENCES.has(error.code));
+      if (!isExcused) violate(`${text}: an ask of ${process} ended with ${String(error)}`);
       note(`${process} ${text}: ${isTyped ? error.code : 'failed'}`);
       return undefined;
     } finally {

@@ -3,7 +3,7 @@
  * @module-tag long
  */
 import { expect, test } from 'vitest';
-import { deliveringTwice, seatLike } from '../../fixtures/broken-seats.js';
+import { deliveringTwice, losingFrames, seatLike } from '../../fixtures/broken-seats.js';
 import { simulateActors } from './simulate-actors.js';
 import type { ActorSimulationOptions } from './simulate-actors.js';
 
@@ -19,6 +19,16 @@ test(`CLUSTER-C9: ${SEEDS} clusters with actors keep their promises`, async () =
     const { violations, counts } = await simulateActors({ seed, nodes, votersMax: 3, windows: 2 });
     expect(violations, `seed ${seed}`).toEqual([]);
     expect(Math.min(counts['pairs'] ?? 0, counts['asks'] ?? 0)).toBeGreaterThan(20);
+  }
+});
+
+test.each([
+  ['pairs', 'raft', 6], ['pairs', 'etcd', 4], ['moves', 'raft', 2], ['moves', 'etcd', 2],
+] as const)('ASKS-2: %s on %s, with one victim of three', async (workload, consensus, seeds) => {
+  for (let seed = 1; seed <= seeds; seed += 1) {
+    const { violations } =
+      await simulateActors({ seed, nodes: 3, victims: 1, windows: 2, workload, consensus });
+    expect(violations, `seed ${seed}`).toEqual([]);
   }
 });
 
@@ -43,17 +53,7 @@ const FAULTS: readonly Fault[] = [
   },
   {
     what: 'PAIRS-2: a link that loses every hundredth frame',
-    breakage: {
-      seat: (seat) => {
-        let sent = 0;
-        return seatLike(seat, {
-          send: (...frame) => {
-            sent += 1;
-            if (sent % 100 !== 0) seat.send(...frame);
-          },
-        });
-      },
-    },
+    breakage: { seat: losingFrames },
     faults: ['heal'], // the loss of a node excuses that of its mail
     sentence: /\d+ of \d+ messages are accounted for after/,
   },
@@ -70,6 +70,12 @@ const FAULTS: readonly Fault[] = [
     faults: ['isolate'],
     victims: 1, // the others keep a majority for as long as a lease takes to pass on
     sentence: /^one holder: a turn of epoch \d+ on n\d\.\d+ came after one of epoch \d+ on n\d/,
+  },
+  {
+    what: 'ASKS-2: a link between the spared that loses frames',
+    breakage: { seat: losingFrames },
+    victims: 1,
+    sentence: /^n[12] \w+: an ask of n[12]\.1 ended with /,
   },
   {
     what: 'ASKS-1: an ask that is forgotten',

@@ -38,6 +38,7 @@ const RARE = 150;
 interface Process {
   readonly name: string;
   readonly mover: Mover;
+  readonly isSpared: boolean;
   readonly leave: () => void;
   hasLeft: boolean;
   /** When its last survey began, and who answered. */
@@ -70,7 +71,7 @@ export class MovesProgram implements ClusterProgram {
   }
 
   async run(member: SimulatedMember): Promise<void> {
-    const { id, start, parts } = member;
+    const { id, start, parts, isSpared } = member;
     const { clock, note, violate } = this.#scene;
     const name = `${id}.${start}`;
     watches.add(parts.clock, { ...this.#ledgers, process: name, timers: parts.timers });
@@ -79,7 +80,8 @@ export class MovesProgram implements ClusterProgram {
     const nodes = (): readonly string[] => [...this.#processes.keys()];
     const mover = new Mover({ name, woken, random, asks: this.#asks, nodes, note, violate });
     const leave = (): void => member.leave(() => this.#leave(process, woken.system.leave));
-    const process: Process = { name, mover, leave, hasLeft: false, surveyMs: 0, lives: [] };
+    const process: Process =
+      { name, mover, isSpared, leave, hasLeft: false, surveyMs: 0, lives: [] };
     this.#nodes = member.nodes;
     this.#asks.begin(name, member.awakeMs);
     this.#processes.set(id, process);
@@ -91,7 +93,7 @@ export class MovesProgram implements ClusterProgram {
       else {
         const chosen = random.below(RARE);
         if (chosen === 0) leave();
-        else if (chosen === 1) woken.stall(random.below(STALL_MS_MAX));
+        else if (chosen === 1 && !isSpared) woken.stall(random.below(STALL_MS_MAX));
         else void mover.act();
       }
     }
@@ -130,11 +132,12 @@ export class MovesProgram implements ClusterProgram {
   /** Once in each healing. What is still to come of it, or undefined. */
   #leaveSound(): string | undefined {
     if (this.#soundUntilMs !== undefined) return undefined;
-    const { clock, timers } = this.#scene;
+    const { clock, timers, random } = this.#scene;
     // Each main thread is in one of the longer pauses.
     const startMs = PAUSE_MS_MAX.faulty;
     this.#soundUntilMs = clock.monotonicMs() + startMs + SOUND_MS;
-    timers.after(startMs, this.#any().leave);
+    const free = [...this.#processes.values()].filter(({ isSpared }) => !isSpared);
+    timers.after(startMs, anyOf(free, random).leave);
     return 'no node has left the sound cluster';
   }
 

@@ -34,7 +34,7 @@ export interface CaretakerParts extends Omit<SecondOpinionsParts, 'isGivenUp'> {
   /** Whether the registry has all that this node knows to be committed. */
   readonly isCurrent: () => boolean;
   readonly propose: (command: RegistryCommand) => Promise<unknown>;
-  /** Whether the node answers, and its address is known. */
+  /** Whether the node answers, also by hearsay, and its address is known. */
   readonly isAlive: (id: string) => boolean;
   /** By id, the start whose silence has lasted long enough for its removal. */
   readonly due: ReadonlyMap<string, number>;

@@ -107,7 +107,7 @@ export class ClusterNode implements Cluster {
       others: () => this.#others(),
       isCurrent: () => log.index >= consensus.status().committedIndex,
       propose: (command) => consensus.propose(encodeCommand(command)),
-      isAlive: (id) => this.#roll.isAlive(id),
+      isAlive: (id) => this.#roll.isUndisputed(id),
       due: this.#due,
       forget: (id) => this.#forget(id),
       isMet: (node) => isMet(node, swim.member(node.id)),

@@ -36,7 +36,9 @@ it('ROLL-1: a member is suspect when the suspicion is hearsay no more', () => {
   hear({});
   hear({ state: 'suspect', isHearsay: true });
   roll.tick();
+  expect(roll.isUndisputed('a')).toBe(false);
   hear({ state: 'alive', isHearsay: false });
+  expect(roll.isUndisputed('a')).toBe(true);
   hear({ state: 'suspect', isHearsay: true });
   expect([told, roll.isAlive('a')]).toEqual([['alive'], true]);
   gossip.isHearsay = false;
@@ -45,9 +47,13 @@ it('ROLL-1: a member is suspect when the suspicion is hearsay no more', () => {
 });
 
 it('ROLL-1: hearsay is enough for a member that was not met alive, or has started again', () => {
-  const [unmet, restarted] = [rolled(), rolled()];
+  const [unmet, restarted, rejoined] = [rolled(), rolled(), rolled()];
   unmet.hear({ state: 'suspect', isHearsay: true });
   restarted.hear({});
   restarted.hear({ state: 'suspect', isHearsay: true, start: 2 });
-  expect([unmet.told, restarted.told]).toEqual([['suspect'], ['alive', 'suspect']]);
+  rejoined.hear({});
+  Object.assign(rejoined.gossip, { state: 'suspect', isHearsay: true, start: 2 });
+  rejoined.roll.refresh({ ...nodeOf('a'), start: 2, boot: 'another' });
+  expect([unmet.told, restarted.told, rejoined.told])
+    .toEqual([['suspect'], ['alive', 'suspect'], ['alive', 'suspect']]);
 });

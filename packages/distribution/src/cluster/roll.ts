@@ -110,6 +110,11 @@ export class Roll {
     return this.#met.get(id)?.state === 'alive';
   }
 
+  /** Alive, and no hearsay says otherwise. */
+  isUndisputed(id: string): boolean {
+    return this.isAlive(id) && !this.#accused.has(id);
+  }
+
   /** Something was heard of a member, or it has become one. */
   refresh(node: RegisteredNode): void {
     this.#accused.delete(node.id);

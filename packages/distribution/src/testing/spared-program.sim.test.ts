@@ -7,6 +7,7 @@ import { SecondOpinions } from '../cluster/second-opinions.js';
 import { toldOf } from '../fixtures/mistakes.js';
 import type { Mistake } from '../fixtures/mistakes.js';
 import { Roster } from '../membership/roster.js';
+import { HeldLeases } from '../raft/held-leases.js';
 import { RaftNode } from '../raft/raft-node.js';
 import { simulateCluster } from './cluster-simulation.js';
 import { storeProgram } from './store-program.js';
@@ -56,6 +57,11 @@ const MISTAKES: readonly Mistake[] = [
   },
   { what: 'SPARED-3: a lapse', make: keepFirstLeader, sentence: /loses its lease, at / },
   { what: 'SPARED-3: an outage', make: keepFirstLeader, sentence: /for 8000 ms n[12] cannot read/ },
+  {
+    what: 'SPARED-3: a lease that never comes',
+    make: () => void vi.spyOn(HeldLeases.prototype, 'grant').mockReturnValue(),
+    sentence: /for 8000 ms n[12] cannot get a lease/,
+  },
 ];
 
 test.each(MISTAKES)('$what is found', async (mistake) => {

@@ -26,7 +26,7 @@ const NARROW_MS_MAX = 20_000;
 const COMMAND = new Uint8Array(8);
 
 type Decider = keyof typeof OUTAGE_MS_MAX;
-type Kind = 'read' | 'propose';
+type Call<T> = () => Promise<T>;
 
 /** See the file's header. */
 export class SparedProgram implements ClusterProgram {
@@ -52,8 +52,9 @@ export class SparedProgram implements ClusterProgram {
     const log = topic(member.cluster.consensus, 'spared');
     await Promise.all([
       this.#keepLease(member, log),
-      this.#keepCalling(member, log, 'read'),
-      this.#keepCalling(member, log, 'propose'),
+      this.#keepCalling(member, 'read', () => log.read()),
+      this.#keepCalling(member, 'propose', () => log.propose(COMMAND)),
+      this.#watchLeader(member, log),
     ]);
   }
 
@@ -69,31 +70,42 @@ export class SparedProgram implements ClusterProgram {
     return this.#counts;
   }
 
-  async #keepLease({ id, parts: { timers } }: SimulatedMember, log: Consensus): Promise<never> {
+  async #watchLeader({ parts: { timers } }: SimulatedMember, log: Consensus): Promise<never> {
     for (;;) {
-      const lease = await log.lease(id).catch((error: unknown) => void expectedCode(error));
-      do {
-        await timers.sleep(LOOK_MS);
-        const leader = this.#members.get(log.status().leader ?? '');
-        if (this.#decider === 'raft' && leader?.isNarrow() === true) this.#narrowMs = this.#nowMs;
-      } while (lease?.isHeld() === true);
-      if (lease === undefined) continue;
+      await timers.sleep(LOOK_MS);
+      const leader = this.#members.get(log.status().leader ?? '');
+      if (this.#decider === 'raft' && leader?.isNarrow() === true) this.#narrowMs = this.#nowMs;
+    }
+  }
+
+  async #keepLease(member: SimulatedMember, log: Consensus): Promise<never> {
+    const { id, parts: { timers } } = member;
+    for (;;) {
+      const lease = await this.#insist(member, 'get a lease', () => log.lease(id));
+      while (lease.isHeld()) await timers.sleep(LOOK_MS);
       if (this.#nowMs - this.#narrowMs < NARROW_MS_MAX) this.#counts.excusedLapses += 1;
       else this.#violate(`${id} loses its lease`);
       await lease.release().catch(expectedCode);
     }
   }
 
-  async #keepCalling({ id, parts }: SimulatedMember, log: Consensus, kind: Kind): Promise<never> {
+  async #keepCalling(member: SimulatedMember, verb: string, call: Call<unknown>): Promise<never> {
+    for (;;) await this.#insist(member, verb, call);
+  }
+
+  /** Calls after a pause each, until that succeeds. */
+  async #insist<T>({ id, parts }: SimulatedMember, verb: string, call: Call<T>): Promise<T> {
+    const limit = this.#limit(`${id} cannot ${verb}`);
     for (;;) {
-      const limit = this.#limit(`${id} cannot ${kind}`);
-      for (let isDone = false; !isDone;) {
-        await parts.timers.sleep(PAUSE_MS);
-        isDone = await (kind === 'read' ? log.read() : log.propose(COMMAND))
-          .then(() => true, (error: unknown) => !expectedCode(error));
+      await parts.timers.sleep(PAUSE_MS);
+      try {
+        const result = await call();
+        limit.cancel();
+        this.#counts.sparedCalls += 1;
+        return result;
+      } catch (error) {
+        expectedCode(error);
       }
-      limit.cancel();
-      this.#counts.sparedCalls += 1;
     }
   }
 

@@ -11,7 +11,7 @@ const CALLS = 1_500;
 const FIELDS = [
   'result', 'header', 'revision', 'code', 'message', 'succeeded', 'kvs', 'more', 'key', 'value',
   'mod_revision', 'lease', 'ID', 'TTL', 'keys', 'events', 'type', 'kv', 'canceled',
-  'compact_revision',
+  'compact_revision', 'count',
 ];
 const keyOf = (n) => btoa(`k${n}`);
 const ALL = { key: keyOf(0), range_end: btoa('l') };
@@ -47,6 +47,7 @@ function callsOf(random, model) {
     () => ['/v3/kv/put', put(random.below(8))],
     () => ['/v3/kv/range', { key: keyOf(random.below(8)) }],
     () => ['/v3/kv/range', { ...ALL, limit: '4', revision: String(past(random, model)) }],
+    () => ['/v3/kv/range', { ...ALL, key: keyOf(random.below(8)), count_only: true }],
     () => ['/v3/lease/grant', { TTL: '900', ID: String(granted += 1) }],
     () => ['/v3/lease/keepalive', { ID: lease() }],
     () => ['/v3/lease/revoke', { ID: lease() }],
@@ -81,6 +82,7 @@ test.skipIf(!capabilities(inRoot()).includes('etcd'))(`${CALLS} calls, and watch
     const response = await post(path, body);
     const real = { status: response.status, ...read(await response.json()) };
     if (path.endsWith('timetolive')) delete real.TTL; // it runs, and is not read
+    if (!body.count_only) delete real.count;
     real.keys?.sort();
     const { status, body: answer } = model.call(path, body);
     expect({ status, ...read(answer) }, `${n}: ${path} ${JSON.stringify(body)}`).toEqual(real);
@@ -91,7 +93,7 @@ test.skipIf(!capabilities(inRoot()).includes('etcd'))(`${CALLS} calls, and watch
     }
     const from = past(random, model);
     // Versions of etcd differ in what they have of the revision of a compaction.
-    if (n % 20 !== 5 || from === compacted) continue;
+    if (n % 20 !== 5 || model.revision === 1 || from === compacted) continue;
     const watch = { ...ALL, start_revision: String(from) };
     const expected = [model.created(), model.watch(watch)].map(read);
     expect(await linesOf(await post('/v3/watch', { create_request: watch }), 2)).toEqual(expected);

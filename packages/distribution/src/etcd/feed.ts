@@ -13,6 +13,7 @@
  *   etcd has no such revision yet.
  */
 import type { Clock } from '@ganglion/runtime/contract';
+import { Census } from './census.js';
 import { OUT_OF_RANGE, RESOURCE_EXHAUSTED } from './gateway.js';
 import type { Answer, Gateway, Stream } from './gateway.js';
 import { allBelow, changeOf } from './group-keys.js';
@@ -56,6 +57,7 @@ export interface FeedOptions {
 /** See the file's header. */
 export class Feed {
   readonly #options: FeedOptions;
+  readonly #census: Census;
   #stream: Stream | undefined;
   #isFollowing = false;
   /** Whether all keys must be read again. */
@@ -79,6 +81,7 @@ export class Feed {
 
   constructor(options: FeedOptions) {
     this.#options = options;
+    this.#census = new Census({ ...options, pauseMs: options.silenceMs });
   }
 
   /**
@@ -111,6 +114,10 @@ export class Feed {
   tick(): void {
     const { gateway, clock, silenceMs, failed } = this.#options;
     const isSilent = clock.monotonicMs() >= this.#lastMs + silenceMs;
+    if (this.#census.hasMissed(isSilent)) {
+      this.#isBehind = true;
+      this.#stream?.close();
+    }
     if (this.#stream !== undefined && (isSilent || this.#stream.endpoint !== gateway.endpoint)) {
       if (isSilent) this.#doubt().catch(failed);
       this.#isIdle = isSilent && this.#etcdRevision <= this.#knownRevision;

@@ -83,6 +83,11 @@ export class GroupView {
     return this.#claims.get(epoch);
   }
 
+  /** How many there are of this epoch or an earlier one. */
+  claimsThrough(epoch: number): number {
+    return this.#claims.keys().reduce((count, each) => count + (each <= epoch ? 1 : 0), 0);
+  }
+
   /** Claims on a lease: its holder's, and those that wait, in order. */
   claimsOn(name: string): readonly number[] {
     return this.#names.get(name) ?? [];

@@ -29,6 +29,7 @@ interface Transaction {
 interface Read extends Range {
   readonly revision?: string;
   readonly limit?: string;
+  readonly count_only?: true;
 }
 
 export interface Watch extends Range {
@@ -133,6 +134,7 @@ export class EtcdModel {
     const revision = Number(read.revision ?? 0) || this.revision;
     if (revision < this.#keys.compactedRevision) return COMPACTED;
     const all = this.#keys.range(read, revision);
+    if (read.count_only) return this.#done(all.length > 0 ? { count: String(all.length) } : {});
     const kvs = all.slice(0, Number(read.limit ?? Infinity));
     const more = kvs.length < all.length;
     return this.#done({ ...(kvs.length > 0 && { kvs }), ...(more && { more }) });

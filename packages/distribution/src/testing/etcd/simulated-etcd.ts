@@ -86,6 +86,8 @@ export class SimulatedEtcd {
 
   heal(members: readonly Member[] = this.#members): void {
     if (!this.#isLed) this.#model.elect();
+    // Whoever has lagged finds a gap.
+    if (this.#random.below(3) === 0) this.#model.compact();
     for (const member of members) {
       if (!member.isUp) this.#listen(member);
       member.isStalled = false;

@@ -10,7 +10,7 @@ import { ConsensusFacade } from './consensus-facade.js';
 vi.setConfig({ testTimeout: 30_000 });
 
 /** Nodes named by the letters, whose consensus is led by the oldest that runs, as that of etcd. */
-async function started(ids: string) {
+async function started(ids: string, timings = swimPresets.lan) {
   const log = single({ id: 'outside' });
   const [members, running] = [new Set<string>(), new Map<string, ConsensusFacade>()];
   /** What the commands of a node wait for, and whether one that stops gives up the lead. */
@@ -50,7 +50,7 @@ async function started(ids: string) {
   }
   members.add('a');
   const machines = new ClusterMachines({
-    timings: swimPresets.lan, consensus: async ({ id }) => new Outside(id),
+    timings, consensus: async ({ id }) => new Outside(id),
   });
   const nodes = [];
   for (const id of ids)
@@ -82,6 +82,14 @@ it.each([
   expect(running()).toBe(survivors);
   const first = nodes.find(({ node }) => survivors.includes(node));
   expect(first?.nodes().map(({ id }) => id).join('')).toBe(survivors);
+});
+
+it('CARETAKER-5: a leader does not count on those whom hearsay accuses', async () => {
+  const { machines, split, running } = await started('abcdefg', swimPresets.local);
+  await machines.time.run(3_014); // then its first removal is due while there is such hearsay
+  split(['abg', 'cdef']);
+  await machines.time.run(30_000);
+  expect(running()).toBe('cdef');
 });
 
 it('CARETAKER-5: a leader whose others have died removes them in the time of a lease', async () => {

@@ -17,7 +17,7 @@ export type { LinkRefusal } from './links/arrivals.js';
 export type { PortRefusal } from './links/hello.js';
 export type { PortFault } from './links/visitor.js';
 export { linksDefaults } from './links/links-options.js';
-export type { LinksOptions } from './links/links-options.js';
+export type { Detours, LinksOptions } from './links/links-options.js';
 export { links } from './links/links.js';
 export type { Links } from './links/links.js';
 export type { ReturnCause } from './links/outbox.js';

@@ -10,8 +10,15 @@ import { ActorsError } from '../errors.js';
 import { refusalsOf, reportRefusals } from './refusal-reports.js';
 
 const SERVICE = 'actors';
+const TUNNELS = 'actors/tunnels';
 /** The largest message, and as much for its references. */
 const FRAME_BYTES_MIN = 2 ** 21;
+
+function detourText(id: string, guide: string | undefined): string {
+  return guide === undefined
+    ? `this node reaches ${id} directly again`
+    : `this node cannot connect to ${id}; its mail takes a detour through ${guide}`;
+}
 
 class MemberSeat implements ClusterSeat {
   readonly id: string;
@@ -50,6 +57,11 @@ class MemberSeat implements ClusterSeat {
       timers,
       random,
       addressOf: (id) => addresses().get(id),
+      detours: {
+        transport: port.service(TUNNELS),
+        guidesTo: (id) => this.#guidesTo(id),
+        changed: (id, guide) => emit({ kind: 'warning', text: detourText(id, guide) }),
+      },
       // A node may hear of this one before this one hears of it: its frames wait until then,
       // and until there is somebody who takes them.
       admits: (id, boot) => this.#handler !== undefined && this.#cluster.nodes()
@@ -130,6 +142,12 @@ class MemberSeat implements ClusterSeat {
     this.#reports?.cancel();
     await this.#links?.stop();
     await this.#cluster.stop();
+  }
+
+  /** A node that is suspect is silent to the others too. */
+  #guidesTo(to: string): readonly string[] {
+    const alive = this.neighbours().filter(({ state }) => state === 'alive').map(({ id }) => id);
+    return alive.includes(to) ? alive.filter((id) => id !== to) : [];
   }
 
   #changed({ kind, id, number }: ClusterEvent): void {

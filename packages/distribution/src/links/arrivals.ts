@@ -9,10 +9,9 @@
 import type { Connection, ConnectionHandler, Timer } from '@ganglion/runtime/contract';
 import type { Fault, Receive } from './inbox.js';
 import { Inbox } from './inbox.js';
-import { GREETING_MS } from './link.js';
 import type { Greeting, Receipt, ReceivedRider } from './link-frames.js';
 import {
-  decodeGreeting, encodeAcknowledgement, encodeWelcome, isSameSession,
+  decodeGreeting, encodeAcknowledgement, encodeWelcome, GREETING_MS, isSameSession,
 } from './link-frames.js';
 import type { ResolvedLinksOptions } from './links-options.js';
 import { sendOrClose } from './send-or-close.js';

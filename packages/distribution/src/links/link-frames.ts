@@ -73,6 +73,9 @@ export interface ReceivedRider {
   readonly frame: Uint8Array;
 }
 
+/** For a node to answer a greeting. */
+export const GREETING_MS = 5_000;
+
 /** Every transport under links carries frames of this size. */
 export const BATCH_BYTES_MAX = 65_536;
 /** From this size on sending a frame alone is cheaper than copying it. */

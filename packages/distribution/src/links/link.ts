@@ -10,19 +10,17 @@
  *   two nodes cannot drive each other to connect again and again.
  */
 import { RuntimeError } from '@ganglion/runtime';
-import type { Connection } from '@ganglion/runtime/contract';
+import type { Connection, Transport } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
+import { Detour } from './detour.js';
 import type { Receipt, ReceivedRider } from './link-frames.js';
 import {
-  decodeAcknowledgement, decodeRider, decodeWelcome, encodeGreeting, writeReceipt,
+  decodeAcknowledgement, decodeRider, decodeWelcome, encodeGreeting, GREETING_MS, writeReceipt,
 } from './link-frames.js';
 import type { ResolvedLinksOptions } from './links-options.js';
 import { Outbox } from './outbox.js';
 import { Rider } from './rider.js';
 import { sendOrClose } from './send-or-close.js';
-
-/** For a node to answer a greeting. */
-export const GREETING_MS = 5_000;
 
 /** For a connection in doubt to acknowledge a first byte: two round trips between regions. */
 const DOUBT_MS = 1_000;
@@ -35,7 +33,7 @@ type Phase = 'idle' | 'connecting' | 'greeting' | 'open' | 'closing';
 /** What a link needs of its node. */
 export interface LinkHome {
   /** Counts an answer that was none. */
-  malformed(connection: Connection): void;
+  readonly malformed: (connection: Connection) => void;
   /** What has arrived here from the other node. */
   receipt(): Receipt | undefined;
   /** As in `Arrivals`, for the other node. */
@@ -54,6 +52,7 @@ export class Link {
   readonly #home: LinkHome;
   readonly #outbox: Outbox;
   readonly #rider: Rider;
+  readonly #dialer: Pick<Transport, 'connect'>;
   #phase: Phase = 'idle';
   /** When the phase began, or the node last answered in it. */
   #heardMs = 0;
@@ -79,6 +78,8 @@ export class Link {
       arrived: (attachment) => options.attachments.free(attachment),
     });
     this.#rider = new Rider(this.#outbox, () => home.wayBack());
+    const { detours, transport } = options;
+    this.#dialer = detours ? new Detour(to, options, detours, home.malformed) : transport;
     this.#progressMs = options.clock.monotonicMs();
   }
 
@@ -189,7 +190,7 @@ export class Link {
   }
 
   #connect(): void {
-    const { addressOf, clock, transport } = this.#options;
+    const { addressOf, clock } = this.#options;
     if (this.#isOver || clock.monotonicMs() < this.#notBeforeMs) return;
     const address = addressOf(this.#to);
     if (address === undefined) {
@@ -201,7 +202,7 @@ export class Link {
       onFrame: (frame: Uint8Array) => this.#take(frame),
       onClose: () => this.#pause(),
     };
-    transport.connect(address, handler).then((connection) => this.#greet(connection), (error) => {
+    this.#dialer.connect(address, handler).then((opened) => this.#greet(opened), (error) => {
       if (!(error instanceof RuntimeError)) throw error;
       this.#pause();
     });

@@ -13,6 +13,22 @@ export interface AttachmentMemory {
   free(attachment: Uint8Array): void;
 }
 
+/** How frames go around a cut between two nodes: through a third, their guide (decision 0085). */
+export interface Detours {
+  /**
+   * Carries nothing else. Nodes listen on it at their `address`, as they can on another service of
+   * one port.
+   */
+  readonly transport: Transport;
+  /** Ids of the nodes that may reach this one; none if nobody does. Must not throw. */
+  readonly guidesTo: (id: string) => readonly string[];
+  /**
+   * Frames for a node have gone through a guide for some seconds; with undefined, they do so no
+   * more. Must not throw.
+   */
+  readonly changed: (id: string, guide: string | undefined) => void;
+}
+
 /** How `links()` is made. */
 export interface LinksOptions {
   /** This node's id, 1 to 128 characters. */
@@ -53,6 +69,11 @@ export interface LinksOptions {
    * @default all may
    */
   readonly admits?: (id: string, boot: number) => boolean;
+  /**
+   * With these a node takes detours, and guides others on theirs.
+   * @default frames wait for a direct connection
+   */
+  readonly detours?: Detours | undefined;
   /**
    * Bytes that wait for one node.
    * @default 67108864
@@ -100,7 +121,7 @@ export interface LinksOptions {
 type Limits = Omit<
   LinksOptions,
   'id' | 'boot' | 'address' | 'transport' | 'clock' | 'timers' | 'random' | 'addressOf' |
-  'receive' | 'returned'
+  'receive' | 'returned' | 'detours'
 >;
 
 export const linksDefaults: Readonly<Required<Limits>> = Object.freeze({
@@ -116,7 +137,7 @@ export const linksDefaults: Readonly<Required<Limits>> = Object.freeze({
   nodesMax: 16_384,
 });
 
-export type ResolvedLinksOptions = Readonly<Required<LinksOptions>>;
+export type ResolvedLinksOptions = LinksOptions & typeof linksDefaults;
 
 const PARTS = [
   'id', 'boot', 'address', 'transport', 'clock', 'timers', 'random', 'addressOf', 'receive',
@@ -125,8 +146,10 @@ const PARTS = [
 
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveLinksOptions(options: LinksOptions): ResolvedLinksOptions {
-  refuseUnknownKeys('links', options, [...PARTS, ...Object.keys(linksDefaults)]);
+  refuseUnknownKeys('links', options, [...PARTS, 'detours', ...Object.keys(linksDefaults)]);
   requireGiven('links', options, PARTS);
+  if (options.detours !== undefined)
+    requireGiven('detours', options.detours, ['transport', 'guidesTo', 'changed']);
   const resolved = withDefaults(linksDefaults, options);
   const { frameBytesMax } = resolved.transport;
   requireText('id', resolved.id, 128);

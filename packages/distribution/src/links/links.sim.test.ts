@@ -10,10 +10,10 @@ const SEEDS = 100;
 const EVENTS = 100;
 
 /** Runs nodes with each seed and counts what became of their frames. @throws with the seed */
-async function runSeeds(make: MakeLinks): Promise<Readonly<Record<string, number>>> {
+async function runSeeds(make: MakeLinks, isCut = false): Promise<Readonly<Record<string, number>>> {
   const sums: Record<string, number> = {};
   for (let seed = 1; seed <= SEEDS; seed += 1) {
-    const nodes = new LinkNodes({ seed, links: make });
+    const nodes = new LinkNodes({ seed, links: make, isCut });
     try {
       await nodes.run(EVENTS);
     } catch (error) {
@@ -29,6 +29,10 @@ it(`CLUSTER-C8: frames arrive once and in order or come back, in ${SEEDS} runs`,
   expect(arrived).toBeGreaterThan(500 * SEEDS);
   expect(notDelivered).toBeGreaterThan(10 * SEEDS);
   expect(unknown).toBeGreaterThan(10 * SEEDS);
+});
+
+it('DETOUR-1: so they do between two nodes that never reach each other', async () => {
+  expect((await runSeeds(links, true)).arrived).toBeGreaterThan(500 * SEEDS);
 });
 
 it('CLUSTER-C9: a seed gives the same run again, another one another', async () => {

@@ -16,6 +16,7 @@ import { DistributionError } from '../errors.js';
 import { requireBytes, requireText } from '../options.js';
 import type { LinkRefusal } from './arrivals.js';
 import { Arrivals } from './arrivals.js';
+import { Guide } from './guide.js';
 import { Link } from './link.js';
 import { ATTACHING_BYTES_MAX } from './link-frames.js';
 import type { LinksOptions, ResolvedLinksOptions } from './links-options.js';
@@ -75,7 +76,8 @@ class NodeLinks implements Links {
   /** Links that have something to send when the callback of the event loop is over. */
   #due: Link[] = [];
   #timer: Timer | undefined;
-  #listener: Listener | undefined;
+  readonly #listeners: Listener[] = [];
+  #guide: Guide | undefined;
   #greetings = 0;
   #isStopped = false;
 
@@ -97,9 +99,19 @@ class NodeLinks implements Links {
 
   /** @throws RuntimeError RUNTIME_TRANSPORT_ADDRESS */
   async listen(): Promise<this> {
-    const { transport, address } = this.#options;
+    const { transport, address, detours } = this.#options;
     const accept: Accept = (...visit) => this.#arrivals.accept(...visit);
-    this.#listener = await transport.listen(address, accept);
+    this.#listeners.push(await transport.listen(address, accept));
+    if (detours === undefined) return this;
+    const guide = this.#guide = new Guide(this.#options, detours.transport, {
+      accept, refused: (connection, reason) => this.#count(connection, reason),
+    });
+    try {
+      this.#listeners.push(await detours.transport.listen(address, guide.accept.bind(guide)));
+    } catch (error) {
+      await this.stop();
+      throw error;
+    }
     return this;
   }
 
@@ -152,9 +164,10 @@ class NodeLinks implements Links {
     this.#isStopped = true;
     this.#timer?.cancel();
     this.#arrivals.stop();
+    this.#guide?.stop();
     for (const to of this.#links.keys()) this.forget(to);
     await Promise.all([...this.#ends.values()].map(({ end }) => end));
-    await this.#listener?.close();
+    await Promise.all(this.#listeners.map((listener) => listener.close()));
   }
 
   #count({ remote }: Connection, reason: LinkRefusal): void {

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { Till } from '../fixtures/keyed.js';
 import { WholeNodes } from '../fixtures/whole-nodes.js';
+import { guidesAmong } from './seat.js';
 
 const IDS = ['a', 'b', 'c'];
 const KEYS = Array.from({ length: 24 }, (_, n) => `key ${n}`);
@@ -34,4 +35,10 @@ test.each(['bc', 'cb', 'bc cb'])('DETOUR-1: keys answer past the cuts %s', async
     'b: this node cannot connect to c; its mail takes a detour through a',
     'b: this node reaches c directly again',
   ]);
+});
+
+test('guides are the others that are alive, for a node that is', () => {
+  const neighbours = (['alive', 'alive', 'suspect'] as const)
+    .map((state, number) => ({ id: IDS[number], number, state }));
+  expect(IDS.map((id) => guidesAmong(neighbours, id))).toEqual([['b'], ['a'], []]);
 });

@@ -14,6 +14,12 @@ const TUNNELS = 'actors/tunnels';
 /** The largest message, and as much for its references. */
 const FRAME_BYTES_MIN = 2 ** 21;
 
+/** Who may pass mail on to a node. One that is suspect is silent to the others too. */
+export function guidesAmong(neighbours: readonly Neighbour[], to: string): readonly string[] {
+  const alive = neighbours.filter(({ state }) => state === 'alive').map(({ id }) => id);
+  return alive.includes(to) ? alive.filter((id) => id !== to) : [];
+}
+
 function detourText(id: string, guide: string | undefined): string {
   return guide === undefined
     ? `this node reaches ${id} directly again`
@@ -59,7 +65,7 @@ class MemberSeat implements ClusterSeat {
       addressOf: (id) => addresses().get(id),
       detours: {
         transport: port.service(TUNNELS),
-        guidesTo: (id) => this.#guidesTo(id),
+        guidesTo: (id) => guidesAmong(this.neighbours(), id),
         changed: (id, guide) => emit({ kind: 'warning', text: detourText(id, guide) }),
       },
       // A node may hear of this one before this one hears of it: its frames wait until then,
@@ -142,12 +148,6 @@ class MemberSeat implements ClusterSeat {
     this.#reports?.cancel();
     await this.#links?.stop();
     await this.#cluster.stop();
-  }
-
-  /** A node that is suspect is silent to the others too. */
-  #guidesTo(to: string): readonly string[] {
-    const alive = this.neighbours().filter(({ state }) => state === 'alive').map(({ id }) => id);
-    return alive.includes(to) ? alive.filter((id) => id !== to) : [];
   }
 
   #changed({ kind, id, number }: ClusterEvent): void {

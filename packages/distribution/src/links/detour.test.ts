@@ -1,220 +1,203 @@
-/** Links between nodes that do not reach each other, on simulated machines. */
-import { nodeRuntime, seededRandom, tcpTransport, wsTransport } from '@ganglion/runtime';
-import { SimulatedHost, SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { passRequest } from './guide.js';
+/** Links between nodes that do not reach each other. */
+import { nodeRuntime, tcpTransport, wsTransport } from '@ganglion/runtime';
+import { expect, it, onTestFinished } from 'vitest';
+import { CutNodes } from '../fixtures/cut-nodes.js';
 import { links } from './links.js';
-import type { Links } from './links.js';
 import { openPort } from './port.js';
-import type { Port } from './port.js';
-
-interface Node {
-  readonly host: SimulatedHost;
-  readonly port: Port;
-  readonly links: Links;
-}
 
 const MIB = 1_024 * 1_024;
+/** What a cut that drops packets makes of an attempt to connect. */
+const HANG_MS = 10_000;
 
-/** Nodes named by the letters; `a` and `b` do not reach each other. */
-async function started(ids = 'abc') {
-  const time = virtualTime();
-  const random = seededRandom(1);
-  const network = new SimulatedNetwork({ timers: time.timers, random, noticeMsMax: 50 });
-  const arrived: Uint8Array[] = [];
-  const told: string[] = [];
-  const rules = { hasGuides: true, refusesA: false, delayMs: 0 };
-  const nodes = new Map<string, Node>();
-  for (const id of ids) {
-    const host =
-      new SimulatedHost({ name: id, clock: time.clock, timers: time.timers, random, network });
-    const { clock, timers, transport } = host.start();
-    const port = await openPort({
-      transport, address: id, cluster: 'c', id, timers, random,
-      generation: () => 0,
-      isSuperseded: (other) => rules.refusesA && id === 'b' && other === 'a',
-    });
-    const direct = port.service('links');
-    const connect: typeof direct.connect = async (...call) => {
-      if (rules.delayMs > 0) await timers.sleep(rules.delayMs);
-      return direct.connect(...call);
-    };
-    nodes.set(id, {
-      host, port,
-      links: await links({
-        id, boot: 1, address: id, clock, timers, random,
-        transport: { ...direct, connect },
-        addressOf: (other) => (ids.includes(other) ? other : undefined),
-        receive: (_from, frame, attachment) => void arrived.push(attachment ?? frame),
-        returned: (to, _frame, cause) => void told.push(`${cause} ${to}`),
-        awaits: () => true,
-        detours: {
-          transport: port.service('tunnels'),
-          guidesTo: (to) => [...ids].filter((each) => rules.hasGuides && ![id, to].includes(each)),
-          changed: (to, guide) => void told.push(`${id} to ${to} through ${guide}`),
-        },
-      }),
-    });
-  }
-  network.cut('a', 'b');
-  network.cut('b', 'a');
-  const node = (id: string): Node => nodes.get(id) as Node; // it was started
-  /** Whether a frame from `a` reaches `b` in so long. */
-  const arrives = async (ms: number, frame = Uint8Array.of(7)): Promise<boolean> => {
-    const count = arrived.length;
-    node('a').links.send('b', frame);
-    await time.run(ms);
-    return arrived.length === count + 1 && Buffer.compare(arrived[count] ?? frame, frame) === 0;
-  };
-  return { time, network, node, arrived, told, rules, arrives };
-}
+/** The ways from `a` to the guides that it has asked. */
+const askedBy = ({ dialed }: CutNodes): string[] => dialed.filter((way) => /^a[^b]/.test(way));
 
-describe('a link whose node is out of reach', () => {
-  it('DETOUR-1: takes a detour after a second', async () => {
-    const { time, arrives, arrived } = await started();
-    expect(await arrives(1_000)).toBe(false);
-    await time.run(1_500);
-    expect([arrived.length, await arrives(50)]).toEqual([1, true]);
-  });
-
-  it.each([0, 16_383, 16_384, 16_385, 32_768, 100_000])('carries %i bytes', async (length) => {
-    const { time, node, arrived } = await started();
-    const attachment = Uint8Array.from({ length }, (_, at) => at % 251);
-    node('a').links.send('b', Uint8Array.of(1), attachment);
-    await time.run(3_000);
-    expect(arrived.map((bytes) => Buffer.compare(bytes, attachment))).toEqual([0]);
-  });
-
-  it('DETOUR-1: takes one while its own attempt has no answer, and closes that later', async () => {
-    const { time, network, node, rules, arrives, told } = await started();
-    network.heal();
-    rules.delayMs = 3_000;
-    expect(await arrives(1_200)).toBe(true);
-    await time.run(30_000);
-    expect([told, node('b').links.refusals.silence, await arrives(1_200)]).toEqual([[], 0, true]);
-  });
-
-  it('DETOUR-1: does not go around a port that refuses it', async () => {
-    const { network, rules, arrives } = await started();
-    network.heal();
-    rules.refusesA = true;
-    expect(await arrives(30_000)).toBe(false);
-  });
-
-  it('DETOUR-1: waits where nobody guides, and finds the one who can', async () => {
-    const { time, network, rules, arrives, arrived } = await started('abcde');
-    for (const id of 'cd') network.cut(id, 'b');
-    rules.hasGuides = false;
-    expect(await arrives(10_000)).toBe(false);
-    rules.hasGuides = true;
-    await time.run(60_000);
-    expect(arrived).toHaveLength(1);
-  });
-
-  it('DETOUR-2: tells of it once, and goes back when it can', async () => {
-    const { time, network, node, told, arrives } = await started();
-    await arrives(5_000);
-    expect(told).toEqual([]);
-    await time.run(30_000);
-    network.heal();
-    await time.run(5_500);
-    node('c').host.freeze();
-    expect(await arrives(200)).toBe(true);
-    expect(told).toEqual(['a to b through c', 'a to b through undefined']);
-  });
-
-  it('LINK-1: loses nothing with its guide', async () => {
-    const { time, node, arrived, told } = await started('abcd');
-    const numbers = Array.from({ length: 200 }, (_, number) => number);
-    for (const number of numbers) {
-      node('a').links.send('b', Uint8Array.of(number));
-      await time.run(50);
-      if (number !== 150) continue;
-      await node(told[0]?.at(-1) ?? '').host.crash();
-    }
-    await time.run(30_000);
-    expect(arrived.map(([number]) => number)).toEqual(numbers);
-  });
-
-  it.each(['a', 'b'])('TRANSPORT-4: keeps a tunnel that is slow at %s', async (id) => {
-    const { node, arrives } = await started();
-    node(id).host.degrade({ bytesPerMs: 20 });
-    expect(await arrives(60_000, new Uint8Array(MIB))).toBe(true);
-  });
+it('DETOUR-1: a link takes a detour after a second', async () => {
+  const nodes = await CutNodes.start();
+  expect([await nodes.arrives(990), nodes.dialed.includes('ac')]).toEqual([false, false]);
+  await nodes.time.run(1_500);
+  expect([nodes.arrived.length, await nodes.arrives(50)]).toEqual([1, true]);
 });
 
-/** With a peer on `a` that speaks for itself. */
-async function visited() {
-  const scene = await started();
-  /** So many connections to `c`, over each of which it sends these frames. */
-  const ask = async (frames: readonly Uint8Array[], count = 1) => {
-    const connecting = Array.from({ length: count }, async () => {
-      const peer = { frames: 0, isClosed: false };
-      const connection = await scene.node('a').port.service('tunnels').connect('c', {
-        onFrame: () => void (peer.frames += 1), onClose: () => void (peer.isClosed = true),
-      });
-      for (const frame of frames) connection.send(frame);
-      return Object.assign(peer, { connection });
-    });
-    await scene.time.run(200);
-    return Promise.all(connecting);
-  };
-  const refusals = (): object => Object.fromEntries(
-    Object.entries(scene.node('c').links.refusals).filter(([, count]) => count > 0));
-  return { ...scene, ask, refusals };
+it.each([0, 16_383, 16_384, 16_385, 32_768, 100_000])('tunnels carry %i bytes', async (length) => {
+  const nodes = await CutNodes.start();
+  const attachment = Uint8Array.from({ length }, (_, at) => at % 251);
+  nodes.node('a').links.send('b', Uint8Array.of(1), attachment);
+  await nodes.time.run(3_000);
+  expect(nodes.arrived.map((bytes) => Buffer.compare(bytes, attachment))).toEqual([0]);
+});
+
+it.each([
+  ['a', 20, MIB], ['b', 20, MIB], ['b', 1, 32_768],
+])('TRANSPORT-4: a tunnel is kept that %s has at %i kB/s', async (id, bytesPerMs, length) => {
+  const nodes = await CutNodes.start();
+  nodes.node(id).host.degrade({ bytesPerMs });
+  expect(await nodes.arrives(60_000, new Uint8Array(length))).toBe(true);
+  expect(askedBy(nodes)).toEqual(['ac']);
+});
+
+it('DETOUR-1: a link that is slow to connect takes one detour, and no more', async () => {
+  const nodes = await CutNodes.start();
+  nodes.network.heal();
+  nodes.delaysMs.set('ab', 1_500);
+  expect(await nodes.arrives(1_200)).toBe(true);
+  await nodes.time.run(5_000);
+  await nodes.arrives(5_000);
+  expect([await nodes.arrives(50), nodes.told, nodes.open]).toEqual([true, [], ['ab']]);
+  expect(nodes.dialed).toEqual(['ab', 'ac', 'cb', 'ab']);
+});
+
+it('DETOUR-1: a guide that hangs holds up no direct connection, and does not end it', async () => {
+  const nodes = await CutNodes.start();
+  nodes.delaysMs.set('ac', HANG_MS);
+  await nodes.arrives(3_000);
+  nodes.network.heal();
+  await nodes.time.run(1_100);
+  expect(nodes.arrived).toHaveLength(1);
+  await nodes.time.run(2 * HANG_MS);
+  const dials = nodes.dialed.length;
+  expect([await nodes.arrives(50), nodes.dialed.length, nodes.open]).toEqual([true, dials, ['ab']]);
+});
+
+it.each([0, HANG_MS])('DETOUR-1: of 15 guides the one is found, with cuts of %i ms', async (ms) => {
+  const nodes = await CutNodes.start('abcdefghijklmnopq');
+  for (const id of 'acdefghijklmnop') {
+    nodes.network.cut(id, 'b');
+    nodes.delaysMs.set(`${id}b`, ms);
+  }
+  expect(await nodes.arrives(5_000)).toBe(true);
+  await nodes.time.run(2 * HANG_MS);
+  nodes.network.silence('a');
+  nodes.dialed.length = 0;
+  expect(await nodes.arrives(17_000)).toBe(true);
+  expect(askedBy(nodes)).toEqual(['aq']);
+});
+
+/** So many nodes, none of which reaches `b`. */
+async function withoutWay(count: number): Promise<CutNodes> {
+  const ids = String.fromCodePoint(...Array.from({ length: count }, (_, n) => 0x61 + n));
+  const nodes = await CutNodes.start(ids);
+  for (const id of ids) nodes.network.cut(id, 'b');
+  nodes.delaysMs.set('ab', 1_500);
+  nodes.node('a').links.send('b', Uint8Array.of(1));
+  await nodes.time.run(500);
+  return nodes;
 }
 
-const END = Uint8Array.of(2);
-const more = (length: number): Uint8Array => new Uint8Array(1 + length).fill(1);
+it('DETOUR-1: rounds double up to a limit, and begin anew after a connection', async () => {
+  const nodes = await withoutWay(40);
+  const counts = [];
+  for (let round = 0; round < 6; round += 1) {
+    await nodes.time.run(1_000);
+    counts.push(new Set(askedBy(nodes)).size);
+  }
+  expect(counts).toEqual([1, 3, 7, 15, 31, 31]);
+  await nodes.time.run(60_000);
+  expect(askedBy(nodes).length - 31).toSatisfy((more: number) => more > 5 && more < 20);
+  nodes.network.heal();
+  await nodes.time.run(20_000);
+  for (const id of nodes.guides) nodes.network.cut(id, 'b');
+  nodes.dialed.length = 0;
+  await nodes.arrives(12_000);
+  expect(askedBy(nodes).length).toBeGreaterThanOrEqual(31);
+});
 
-describe('a guide', () => {
-  it.each([
-    ['an empty request', [new Uint8Array()], 'malformed'],
-    ['one of no kind', [Uint8Array.of(3)], 'malformed'],
-    ['one with more than its kind', [Uint8Array.of(2, 0)], 'malformed'],
-    ['an id that is too long', [passRequest('b'.repeat(513))], 'malformed'],
-    ['GUIDE-1: a node that it does not know', [passRequest('z')], 'address'],
-    ['an empty piece', [END, new Uint8Array()], 'malformed'],
-    ['a short piece before another', [END, more(5), more(5)], 'malformed'],
-    ['a frame that is too large', [END, ...Array(1_025).fill(more(16_384))], 'malformed'],
-  ])('refuses %s', async (_what, frames, reason) => {
-    const { ask, refusals } = await visited();
-    const [{ isClosed }] = await ask(frames);
-    expect([isClosed, refusals()]).toEqual([true, { [reason]: 1 }]);
-  });
+it('DETOUR-2: the rounds end when the port refuses the node', async () => {
+  const nodes = await withoutWay(10);
+  nodes.refused.add('ab');
+  await nodes.time.run(900);
+  nodes.network.heal();
+  nodes.delaysMs.clear();
+  expect(await nodes.arrives(30_000)).toBe(false);
+  expect([nodes.arrived, askedBy(nodes).length]).toEqual([[], 1]);
+});
 
-  it('refuses who asks for nothing', async () => {
-    const { time, ask, refusals } = await visited();
-    const [peer] = await ask([]);
-    await time.run(5_000);
-    expect([peer.isClosed, refusals()]).toEqual([true, { silence: 1 }]);
-  });
+it('DETOUR-2: one probe is under way at a time', async () => {
+  const nodes = await CutNodes.start();
+  nodes.delaysMs.set('ab', HANG_MS);
+  await nodes.arrives(HANG_MS);
+  expect(nodes.dialed).toEqual(['ab', 'ac', 'cb', 'ab']);
+});
 
-  it('ends a tunnel that is used before it is open, and all when it stops', async () => {
-    const { time, node, ask } = await visited();
-    const [early] = await ask([passRequest('b'), Uint8Array.of(0)]);
-    const [open] = await ask([passRequest('b')]);
-    expect([early, open]).toMatchObject([{ frames: 0, isClosed: true }, { isClosed: false }]);
-    await node('c').links.stop();
-    await time.run(100);
-    expect(open).toMatchObject({ frames: 1, isClosed: true });
-  });
+it('DETOUR-1: mail waits where nobody guides', async () => {
+  const nodes = await CutNodes.start();
+  nodes.guides = ['z'];
+  expect(await nodes.arrives(10_000)).toBe(false);
+  nodes.guides = ['c'];
+  await nodes.time.run(5_200);
+  expect(nodes.arrived).toHaveLength(1);
+});
 
-  it('GUIDE-2: has a limit of tunnels', async () => {
-    const { ask, refusals } = await visited();
-    const peers = await ask([passRequest('b')], 257);
-    expect([peers.filter(({ isClosed }) => isClosed).length, refusals()]).toEqual([1, { full: 1 }]);
-  });
+it('DETOUR-2: a detour is told of once, and left when the direct way is back', async () => {
+  const nodes = await CutNodes.start();
+  await nodes.arrives(3_000);
+  expect(nodes.told).toEqual([]);
+  await nodes.time.run(30_000);
+  nodes.network.heal();
+  await nodes.time.run(2_200);
+  expect([nodes.open, nodes.hurried.includes('ac')]).toEqual([[], true]);
+  expect([await nodes.arrives(200), nodes.open]).toEqual([true, ['ab']]);
+  expect(nodes.told).toEqual(['a to b through c', 'a to b through undefined']);
+  nodes.dialed.length = 0;
+  await nodes.time.run(10_000);
+  expect(nodes.dialed).toEqual([]);
+});
 
-  it('GUIDE-2: has a limit of bytes', async () => {
-    const { time, node, ask, refusals } = await visited();
-    const peers = await ask([passRequest('b')], 5);
-    node('b').host.degrade({ bytesPerMs: 1 });
-    for (const { connection } of peers)
-      for (let count = 0; count < 4; count += 1) connection.send(new Uint8Array(15 * MIB));
-    await time.run(200);
-    expect([peers.filter(({ isClosed }) => isClosed).length, refusals()]).toEqual([1, { full: 1 }]);
-  });
+it('DETOUR-2: a port that refuses the node is not gone around', async () => {
+  const nodes = await CutNodes.start();
+  await nodes.arrives(3_000);
+  nodes.refused.add('ab');
+  nodes.network.heal();
+  await nodes.time.run(2_200);
+  expect(await nodes.arrives(30_000)).toBe(false);
+});
+
+it('DETOUR-2: a guide that is none any more is left for another, but not for nobody', async () => {
+  const nodes = await CutNodes.start('abcd');
+  nodes.guides = ['c'];
+  await nodes.arrives(5_000);
+  nodes.guides = [];
+  await nodes.time.run(5_000);
+  expect(await nodes.arrives(50)).toBe(true);
+  nodes.guides = ['d'];
+  await nodes.time.run(2_200);
+  expect([await nodes.arrives(5_000), nodes.open]).toEqual([true, ['ad', 'db']]);
+  expect(nodes.told).toEqual(['a to b through c', 'a to b through d']);
+});
+
+it('LINK-1: nothing is lost with a guide', async () => {
+  const nodes = await CutNodes.start('abcd');
+  const numbers = Array.from({ length: 200 }, (_, number) => number);
+  for (const number of numbers) {
+    nodes.node('a').links.send('b', Uint8Array.of(number));
+    await nodes.time.run(50);
+    if (number === 150) await nodes.node(nodes.told[0].slice(-1)).host.crash();
+  }
+  await nodes.time.run(30_000);
+  expect(nodes.arrived.map(([number]) => number)).toEqual(numbers);
+});
+
+it.each([500, 3_500])('links that stop after %i ms begin nothing and tell nothing', async (ms) => {
+  const nodes = await CutNodes.start();
+  nodes.delaysMs.set('ab', 1_000);
+  await nodes.arrives(ms);
+  await nodes.node('a').links.stop();
+  nodes.dialed.length = 0;
+  await nodes.time.run(10_000);
+  const told = nodes.told.filter((text) => text.includes('through'));
+  expect([nodes.dialed, nodes.open, told]).toEqual([[], [], []]);
+});
+
+it('a tunnel that brings what is no piece is closed and counted', async () => {
+  const nodes = await CutNodes.start();
+  const { port, links: guide } = nodes.node('c');
+  await guide.stop();
+  await port.service('tunnels').listen('c', (connection) => ({
+    onFrame: (frame) => connection.send(frame[0] === 1 ? new Uint8Array() : Uint8Array.of(9)),
+    onClose: () => undefined,
+  }));
+  await nodes.arrives(2_000);
+  expect([nodes.node('a').links.refusals.malformed, nodes.open]).toEqual([1, []]);
 });
 
 it.each([

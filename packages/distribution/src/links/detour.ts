@@ -2,57 +2,26 @@
  * How a link gets its connections: directly, or through a guide while that does not work
  * (decision 0085).
  *
- * DETOUR-1: when no direct connection has come about for PATIENCE_MS, each attempt asks one guide
- *   as well, and the first connection counts. A port that refuses this node is not gone around.
- * DETOUR-2: a tunnel is closed as soon as a direct connection can be made, which is tried every
- *   PROBE_MS. The node is told of a detour when such a try has failed, and then of its end.
+ * DETOUR-1: when no direct connection has come about for a while, an attempt goes in rounds. Each
+ *   tries the direct way again and asks twice as many guides as the one before, none of them twice.
+ *   The first connection counts, so no guide holds up the direct way or another guide.
+ * DETOUR-2: a tunnel is closed as soon as the node's own port answers, also by a refusal, which is
+ *   tried every PROBE_MS; and when there are guides and its own is none of them any more. A detour
+ *   is told of when such a try has failed, and then its end when one has not.
  */
 import { RuntimeError } from '@ganglion/runtime';
 import type { Connection, ConnectionHandler, Timer } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import { ask, DEAF, passRequest } from './guide.js';
 import type { Detours, ResolvedLinksOptions } from './links-options.js';
+import { Race } from './race.js';
 import { reassembling, Tunnel } from './tunnel.js';
 
-/** A node that has just joined listens by then. */
-const PATIENCE_MS = 1_000;
-const PROBE_MS = 5_000;
-
-type Dial = (handler: ConnectionHandler) => Promise<Connection>;
-
-/** Attempts at one connection. The first to succeed gets the handler, and later ones are closed. */
-class Race {
-  readonly #handler: ConnectionHandler;
-  readonly #first = Promise.withResolvers<Connection>();
-  #running = 0;
-  #isOver = false;
-
-  constructor(handler: ConnectionHandler) {
-    this.#handler = handler;
-  }
-
-  /** Rejects as the last attempt does, when none is left. */
-  get first(): Promise<Connection> {
-    return this.#first.promise;
-  }
-
-  enter(dial: Dial): void {
-    const handler = this.#handler;
-    let hasWon = false;
-    this.#running += 1;
-    dial({
-      onFrame: (frame) => void (hasWon && handler.onFrame(frame)),
-      onClose: (cause) => void (hasWon && handler.onClose(cause)),
-    }).then((connection) => {
-      if (this.#isOver) return connection.close();
-      this.#isOver = hasWon = true;
-      this.#first.resolve(connection);
-    }, (error: Error) => {
-      this.#running -= 1;
-      if (this.#running === 0) this.#first.reject(error);
-    });
-  }
-}
+/** Also the least time before the first: a node that has just joined listens by then. */
+const ROUND_MS = 1_000;
+/** Five rounds. After so many in vain an attempt asks one: each calls on the node too. */
+const GUIDES_MAX = 31;
+const PROBE_MS = 2_000;
 
 /** See the file's header. Of one link, which has one connection or attempt at a time. */
 export class Detour {
@@ -60,9 +29,18 @@ export class Detour {
   readonly #options: ResolvedLinksOptions;
   readonly #detours: Detours;
   readonly #malformed: (connection: Connection) => void;
-  /** Since when no direct connection has come about. */
+  /** Since when the node's port has not answered. */
   #sinceMs: number | undefined;
-  #isTold = false;
+  /** Until the first round: a direct way that is slow would else lose each race. */
+  #patienceMs = ROUND_MS;
+  /** Guides that were asked since the last connection. */
+  #askedCount = 0;
+  /** Of the next round, or the next probe. */
+  #timer: Timer | undefined;
+  /** Of the last tunnel that was used, and of the detour that was told of. */
+  #guide: string | undefined;
+  #toldGuide: string | undefined;
+  #isOver = false;
 
   /** @param malformed counts a tunnel that has brought what none sends */
   constructor(
@@ -77,72 +55,130 @@ export class Detour {
     this.#malformed = malformed;
   }
 
-  /** As `Transport.connect`. */
+  /** As `Transport.connect`. After `end` it may never settle. */
   async connect(address: string, handler: ConnectionHandler): Promise<Connection> {
-    const { clock, timers } = this.#options;
-    const nowMs = clock.monotonicMs();
-    const leftMs = (this.#sinceMs ??= nowMs) + PATIENCE_MS - nowMs;
-    const race = new Race(handler);
-    const askGuide = (): void => race.enter((own) => this.#tunnel(address, own));
-    race.enter((own) => this.#direct(address, own));
-    if (leftMs <= 0) askGuide();
-    const patience = leftMs > 0 ? timers.after(leftMs, askGuide) : undefined;
-    return race.first.finally(() => patience?.cancel());
-  }
-
-  async #direct(address: string, handler: ConnectionHandler): Promise<Connection> {
-    const connection = await this.#options.transport.connect(address, handler).catch((error) => {
-      if ((error as Error).cause instanceof DistributionError) this.#sinceMs = undefined;
-      throw error;
-    });
-    this.#sinceMs = undefined;
-    if (this.#isTold) this.#detours.changed(this.#to, undefined);
-    this.#isTold = false;
+    const nowMs = this.#options.clock.monotonicMs();
+    const leftMs = (this.#sinceMs ??= nowMs) + this.#patienceMs - nowMs;
+    const asked = new Set<string>();
+    const tunnels = new Map<Connection, string>();
+    const onClose = (cause: Error | undefined): void => {
+      this.#timer?.cancel();
+      handler.onClose(cause);
+    };
+    const expectsMore = (): boolean => asked.size > 0 && this.#unasked(asked).length > 0;
+    const race = new Race({ ...handler, onClose }, expectsMore);
+    let isDialing = false;
+    const dial = (): void => {
+      isDialing = true;
+      race.enter((own) => this.#direct(address, own).finally(() => (isDialing = false)));
+    };
+    const round = (): void => {
+      this.#after(ROUND_MS, round);
+      if (!isDialing) dial();
+      for (const guide of this.#draw(asked))
+        race.enter((own) => this.#tunnel(guide, own).then((tunnel) => {
+          tunnels.set(tunnel, guide);
+          return tunnel;
+        }));
+    };
+    dial();
+    if (leftMs > 0) this.#after(leftMs, round);
+    else round();
+    const connection = await race.first.finally(() => this.#timer?.cancel());
+    this.#askedCount = 0;
+    const guide = tunnels.get(connection);
+    if (guide !== undefined) this.#watch(address, this.#guide = guide, connection);
     return connection;
   }
 
-  async #tunnel(address: string, handler: ConnectionHandler): Promise<Connection> {
-    const { transport: { frameBytesMax }, addressOf, timers, random } = this.#options;
-    const { transport, guidesTo } = this.#detours;
-    const guides = guidesTo(this.#to);
-    const guide = guides.length > 0 ? guides[random.below(guides.length)] : undefined;
-    const at = guide === undefined ? undefined : addressOf(guide);
-    if (guide === undefined || at === undefined)
-      throw new RuntimeError('RUNTIME_CONNECTION_REFUSED', `nobody guides to ${this.#to}`);
-    const onClose = (cause: Error | undefined): void => {
-      probes.cancel();
-      handler.onClose(cause);
+  /** Nothing more is begun. */
+  end(): void {
+    this.#isOver = true;
+    this.#timer?.cancel();
+  }
+
+  #after(ms: number, act: () => void): void {
+    this.#timer = this.#options.timers.after(ms, act);
+  }
+
+  #unasked(asked: ReadonlySet<string>): string[] {
+    const isEnough = asked.size > 0 && this.#askedCount >= GUIDES_MAX;
+    if (this.#sinceMs === undefined || isEnough) return [];
+    return this.#detours.guidesTo(this.#to).filter((guide) => !asked.has(guide));
+  }
+
+  /** The guides of a round, which count as asked then: the last one that has helped, and any. */
+  #draw(asked: Set<string>): readonly string[] {
+    const left = this.#unasked(asked);
+    return Array.from({ length: Math.min(left.length, asked.size + 1) }, () => {
+      const known = left.indexOf(this.#guide ?? '');
+      const at = known >= 0 ? known : this.#options.random.below(left.length);
+      const [guide] = left.splice(at, 1) as [string]; // within it
+      asked.add(guide);
+      this.#askedCount += 1;
+      return guide;
+    });
+  }
+
+  async #direct(address: string, handler: ConnectionHandler): Promise<Connection> {
+    const { transport, clock } = this.#options;
+    const startMs = clock.monotonicMs();
+    const reached = (): void => {
+      this.#sinceMs = undefined;
+      this.#patienceMs = Math.max(ROUND_MS, 2 * (clock.monotonicMs() - startMs));
     };
-    const pieces = reassembling({ ...handler, onClose }, frameBytesMax, () => {
+    try {
+      const connection = await transport.connect(address, handler);
+      reached();
+      this.#tell(undefined);
+      return connection;
+    } catch (error) {
+      if ((error as Error).cause instanceof DistributionError) reached(); // as a port refuses
+      throw error;
+    }
+  }
+
+  async #tunnel(guide: string, handler: ConnectionHandler): Promise<Connection> {
+    const { transport: { frameBytesMax }, addressOf, timers } = this.#options;
+    const { transport } = this.#detours;
+    const at = addressOf(guide);
+    if (at === undefined)
+      throw new RuntimeError('RUNTIME_CONNECTION_REFUSED', `${guide} has no address`);
+    const pieces = reassembling(handler, frameBytesMax, () => {
       this.#malformed(tunnel);
       tunnel.close();
     });
     const tunnel = new Tunnel(await ask({ transport, timers }, at, passRequest(this.#to), pieces));
-    const probes = this.#probe(address, guide, tunnel);
     return tunnel;
   }
 
   /** See DETOUR-2. */
-  #probe(address: string, guide: string, tunnel: Tunnel): Timer {
-    const { timers } = this.#options;
-    let isOver = false;
-    const probe = (): void => {
-      this.#direct(address, DEAF).then((direct) => {
-        direct.close();
-        tunnel.close();
-      }, () => {
-        if (isOver) return;
-        if (!this.#isTold) this.#detours.changed(this.#to, guide);
-        this.#isTold = true;
-        timer = timers.after(PROBE_MS, probe);
-      });
+  #watch(address: string, guide: string, tunnel: Connection): void {
+    let isDialing = false;
+    const leave = (): void => {
+      tunnel.close();
+      tunnel.hurry?.(); // what it has yet to carry is sent again
     };
-    let timer = timers.after(PROBE_MS, probe);
-    return {
-      cancel: () => {
-        isOver = true;
-        timer.cancel();
-      },
+    const probe = async (): Promise<void> => {
+      isDialing = true;
+      const direct = await this.#direct(address, DEAF).catch(() => undefined);
+      isDialing = false;
+      direct?.close();
+      if (this.#sinceMs === undefined) leave();
+      else this.#tell(this.#guide);
     };
+    const look = (): void => {
+      this.#after(PROBE_MS, look);
+      const guides = this.#detours.guidesTo(this.#to);
+      if (this.#sinceMs === undefined || (guides.length > 0 && !guides.includes(guide))) leave();
+      else if (!isDialing) void probe();
+    };
+    this.#after(PROBE_MS, look);
+  }
+
+  #tell(guide: string | undefined): void {
+    if (this.#isOver || guide === this.#toldGuide) return;
+    this.#toldGuide = guide;
+    this.#detours.changed(this.#to, guide);
   }
 }

@@ -2,7 +2,8 @@
  * A node's part in the detours of others (detour.ts): it passes their tunnels on, or is where they
  * end. The first frame of a connection says which, and is answered by an empty one if that is done.
  *
- * GUIDE-1: a tunnel is passed on once, and only to a node whose address is known here.
+ * GUIDE-1: a tunnel is passed on once, and only to a node whose address is known here. Whether
+ *   its sender may connect at all, the guide's port judges.
  * GUIDE-2: a guide cannot make a sender wait. Beyond TUNNELS_MAX it refuses, and beyond
  *   HELD_BYTES_MAX for all together it ends the tunnel that has just brought more.
  */
@@ -14,7 +15,6 @@ import { GREETING_MS } from './link-frames.js';
 import type { ResolvedLinksOptions } from './links-options.js';
 import { sendOrClose } from './send-or-close.js';
 import { reassembling, Tunnel } from './tunnel.js';
-import type { Accept } from './visitor.js';
 
 /** A quarter of what a listener takes by default. */
 const TUNNELS_MAX = 256;
@@ -57,7 +57,7 @@ export async function ask(
 /** What a guide needs of its node. */
 export interface GuideHome {
   /** Takes a tunnel that ends here. */
-  readonly accept: Accept;
+  accept(tunnel: Connection): ConnectionHandler;
   refused(connection: Connection, reason: LinkRefusal): void;
 }
 
@@ -68,6 +68,8 @@ export class Guide {
   readonly #home: GuideHome;
   /** Those that it passes on: where each comes from, and where it goes once that is open. */
   readonly #tunnels = new Map<Connection, Connection | undefined>();
+  /** Requests to the other end that are under way, also for tunnels that are over. */
+  #asking = 0;
   #isStopped = false;
 
   /** @param transport of tunnels */
@@ -77,7 +79,7 @@ export class Guide {
     this.#home = home;
   }
 
-  accept(connection: Connection, isSuperseded?: () => boolean): ConnectionHandler {
+  accept(connection: Connection): ConnectionHandler {
     let handler: ConnectionHandler | undefined;
     const patience = this.#options.timers.after(GREETING_MS, () => {
       handler = this.#refuse(connection, 'silence');
@@ -86,7 +88,7 @@ export class Guide {
       onFrame: (frame) => {
         if (handler !== undefined) return handler.onFrame(frame);
         patience.cancel();
-        handler = this.#answer(connection, frame, isSuperseded);
+        handler = this.#answer(connection, frame);
       },
       onProgress: () => handler?.onProgress?.(),
       onClose: (cause) => {
@@ -101,19 +103,19 @@ export class Guide {
     for (const from of this.#tunnels.keys()) this.#end(from);
   }
 
-  #answer(from: Connection, request: Uint8Array, isSuperseded?: () => boolean): ConnectionHandler {
+  #answer(from: Connection, request: Uint8Array): ConnectionHandler {
     const { transport, addressOf } = this.#options;
     if (request[0] === END && request.length === 1) {
       sendOrClose(from, AGREED);
-      const handler = this.#home.accept(new Tunnel(from), isSuperseded);
+      const handler = this.#home.accept(new Tunnel(from));
       return reassembling(handler, transport.frameBytesMax, () => this.#refuse(from, 'malformed'));
     }
     const isPass = request[0] === PASS && request.length <= REQUEST_BYTES_MAX;
     if (!isPass) return this.#refuse(from, 'malformed');
     const address = addressOf(new TextDecoder().decode(request.subarray(1)));
     if (address === undefined || this.#isStopped) return this.#refuse(from, 'address');
-    if (this.#tunnels.size >= TUNNELS_MAX) return this.#refuse(from, 'full');
-    return this.#pass(from, address);
+    const isFull = Math.max(this.#tunnels.size, this.#asking) >= TUNNELS_MAX;
+    return isFull ? this.#refuse(from, 'full') : this.#pass(from, address);
   }
 
   #pass(from: Connection, address: string): ConnectionHandler {
@@ -121,11 +123,12 @@ export class Guide {
     const end = (): void => this.#end(from);
     const back = { onFrame: (frame: Uint8Array) => this.#send(from, from, frame), onClose: end };
     this.#tunnels.set(from, undefined);
+    this.#asking += 1;
     ask({ transport: this.#transport, timers }, address, Uint8Array.of(END), back).then((to) => {
       if (!this.#tunnels.has(from)) return to.close();
       this.#tunnels.set(from, to);
       this.#send(from, from, AGREED);
-    }, end);
+    }, end).finally(() => (this.#asking -= 1));
     return {
       onFrame: (frame) => {
         const to = this.#tunnels.get(from);

@@ -10,7 +10,7 @@
  *   two nodes cannot drive each other to connect again and again.
  */
 import { RuntimeError } from '@ganglion/runtime';
-import type { Connection, Transport } from '@ganglion/runtime/contract';
+import type { Connection } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import { Detour } from './detour.js';
 import type { Receipt, ReceivedRider } from './link-frames.js';
@@ -52,7 +52,7 @@ export class Link {
   readonly #home: LinkHome;
   readonly #outbox: Outbox;
   readonly #rider: Rider;
-  readonly #dialer: Pick<Transport, 'connect'>;
+  readonly #detour: Detour | undefined;
   #phase: Phase = 'idle';
   /** When the phase began, or the node last answered in it. */
   #heardMs = 0;
@@ -78,8 +78,7 @@ export class Link {
       arrived: (attachment) => options.attachments.free(attachment),
     });
     this.#rider = new Rider(this.#outbox, () => home.wayBack());
-    const { detours, transport } = options;
-    this.#dialer = detours ? new Detour(to, options, detours, home.malformed) : transport;
+    this.#detour = options.detours && new Detour(to, options, options.detours, home.malformed);
     this.#progressMs = options.clock.monotonicMs();
   }
 
@@ -158,6 +157,7 @@ export class Link {
    */
   async end(earlier?: Promise<void>): Promise<void> {
     this.#isOver = true;
+    this.#detour?.end();
     const isRead = !this.#outbox.isLending || this.#connection?.bufferedBytes === 0;
     this.#recallRider();
     this.#close();
@@ -190,7 +190,7 @@ export class Link {
   }
 
   #connect(): void {
-    const { addressOf, clock } = this.#options;
+    const { addressOf, clock, transport } = this.#options;
     if (this.#isOver || clock.monotonicMs() < this.#notBeforeMs) return;
     const address = addressOf(this.#to);
     if (address === undefined) {
@@ -202,7 +202,8 @@ export class Link {
       onFrame: (frame: Uint8Array) => this.#take(frame),
       onClose: () => this.#pause(),
     };
-    this.#dialer.connect(address, handler).then((opened) => this.#greet(opened), (error) => {
+    const connecting = (this.#detour ?? transport).connect(address, handler);
+    connecting.then((connection) => this.#greet(connection), (error) => {
       if (!(error instanceof RuntimeError)) throw error;
       this.#pause();
     });

@@ -23,8 +23,8 @@ export interface Detours {
   /** Ids of the nodes that may reach this one; none if nobody does. Must not throw. */
   readonly guidesTo: (id: string) => readonly string[];
   /**
-   * Frames for a node have gone through a guide for some seconds; with undefined, they do so no
-   * more. Must not throw.
+   * Frames for a node have gone through this guide for some seconds; with undefined, the link has
+   * found the direct way again. One that idles out does not look for that. Must not throw.
    */
   readonly changed: (id: string, guide: string | undefined) => void;
 }

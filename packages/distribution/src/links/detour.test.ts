@@ -1,5 +1,7 @@
 /** Links between nodes that do not reach each other. */
-import { nodeRuntime, tcpTransport, wsTransport } from '@ganglion/runtime';
+import {
+  memoryNetwork, memoryTransport, nodeRuntime, tcpTransport, wsTransport,
+} from '@ganglion/runtime';
 import { expect, it, onTestFinished } from 'vitest';
 import { CutNodes } from '../fixtures/cut-nodes.js';
 import { links } from './links.js';
@@ -227,3 +229,18 @@ it.each([
   a.send('b', frame);
   expect(Buffer.compare(await arrival.promise, frame)).toBe(0);
 }, 20_000);
+
+it('links whose detours are of no use are refused, and leave their address free', async () => {
+  const { clock, timers, random } = nodeRuntime();
+  const transport = memoryTransport({ network: memoryNetwork() });
+  const options = {
+    id: 'a', boot: 1, address: 'a', transport, clock, timers, random,
+    addressOf: () => undefined, receive: () => undefined, returned: () => undefined,
+  };
+  const detours = { transport, guidesTo: () => [], changed: () => undefined };
+  await expect(links({ ...options, detours: { ...detours, guidesTo: undefined as never } }))
+    .rejects.toMatchObject({ code: 'DISTRIBUTION_OPTION_INVALID' });
+  await expect(links({ ...options, detours }))
+    .rejects.toMatchObject({ code: 'RUNTIME_TRANSPORT_ADDRESS' });
+  await (await links(options)).stop();
+});

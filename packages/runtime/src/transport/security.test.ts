@@ -8,7 +8,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Refusals } from '../contract.js';
 import { byteAccess } from '../fixtures/byte-access.js';
 import { certified } from '../fixtures/certificates.js';
-import { listening, observer } from '../fixtures/transport-observer.js';
+import { listening, observer, rawServer } from '../fixtures/transport-observer.js';
 import type { Listening } from '../fixtures/transport-observer.js';
 import { mutualTls, requireSecurity, sharedSecret } from './security.js';
 import type { Security } from './security.js';
@@ -74,6 +74,18 @@ describe.each(['tcp', 'ws'] as const)('security of %s', (kind) => {
       .toEqual({ [reason]: expect.stringMatching(/^127\.0\.0\.1:\d+$/) });
     expect(server.frames).toBe(0);
   });
+});
+
+it('wss names its host, and ends a connection on which TLS is not answered in time', async () => {
+  const ended = Promise.withResolvers<string>();
+  const { server, port } = await rawServer((socket) => {
+    socket.once('data', (hello) => socket.on('close', () => ended.resolve(hello.toString())));
+  });
+  onTestFinished(() => void server.close());
+  const client = wsTransport({ security: sharedSecret(SECRET), connectTimeoutMs: 300 });
+  await expect(client.connect(`wss://localhost:${port}`, observer()))
+    .rejects.toThrow('it has not answered in 300 ms');
+  expect(await ended.promise).toContain('localhost');
 });
 
 describe('a listener', () => {

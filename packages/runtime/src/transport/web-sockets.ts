@@ -5,8 +5,11 @@
  * Invariant: the socket's one `close` event is the only caller of `onClose`.
  */
 import { createServer } from 'node:http';
-import type { ClientRequest } from 'node:http';
+import type { ClientRequest, ClientRequestArgs } from 'node:http';
+import { isIP } from 'node:net';
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { connect as connectSecured } from 'node:tls';
 
 import { WebSocket, WebSocketServer } from 'ws';
 
@@ -204,6 +207,24 @@ export function listen(
   return listener.bind(place, address);
 }
 
+/**
+ * Gives a request its socket. Node hangs up on one with bytes to read, as it has while a listener
+ * answers the first flight of TLS. At `secureConnect` the listener waits for the second.
+ */
+function socketOver(
+  plain: Socket,
+  security: ResolvedOptions['security'],
+): NonNullable<ClientRequestArgs['createConnection']> {
+  return ({ host }, done) => {
+    if (security === undefined) return plain;
+    const servername = typeof host === 'string' && isIP(host) === 0 ? host : '';
+    const secured = connectSecured({ socket: plain, servername, ...security.connecting() });
+    secured.once('error', (error) => done(error, secured));
+    secured.once('secureConnect', () => done(null, secured));
+    return undefined;
+  };
+}
+
 export async function connect(
   place: Place,
   address: string,
@@ -216,9 +237,7 @@ export async function connect(
   return new Promise((resolve, reject) => {
     let upgrade: ClientRequest | undefined;
     const socket = new TellingSocket(address, {
-      ...(security === undefined
-        ? { createConnection: () => plain }
-        : { socket: plain, ...security.connecting() }),
+      createConnection: socketOver(plain, security),
       ...socketOptions(options),
       followRedirects: false,
       finishRequest: (request) => void (upgrade = request.end()),
@@ -231,6 +250,7 @@ export async function connect(
     const timer = setTimeout(() => {
       refuse(notInTime(connectTimeoutMs));
       socket.terminate();
+      plain.destroy();
     }, leftMs);
     socket.once('error', refuse);
     socket.once('open', () => {

@@ -37,7 +37,7 @@ const UNDER_FAULTS = [
   {
     name: 'chaos of five processes, 2 min',
     command: node('tools/chaos.mjs', '--minutes', '2'),
-    fix: 'CLUSTER-C6, -C7: what did not hold is named above, after the faults',
+    fix: 'CLUSTER-C6 to -C8: what did not hold is named above, after the faults',
     skip: () => (runs('prlimit') ? undefined : 'apt-get install util-linux'),
     limitMs: 600_000,
   },

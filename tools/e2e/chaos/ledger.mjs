@@ -9,6 +9,11 @@ export class Ledger {
   #written = new Map();
   /** By epoch: `{ name, firstMs, lastMs }`. */
   #terms = new Map();
+  /** By key and caller, then by epoch: the rounds of the `first` and the `last` call. */
+  #calls = new Map();
+  #callCount = 0;
+  /** By process: when the last round began that all keys have answered. */
+  #answeredMs = new Map();
   #violations = [];
   /** The highest index that was acknowledged. */
   index = 0;
@@ -16,19 +21,26 @@ export class Ledger {
   holder = { epoch: 0, name: undefined, turns: 0 };
 
   get counts() {
-    return { commands: this.#acknowledged.size, holders: this.#terms.size };
+    return { commands: this.#acknowledged.size, calls: this.#callCount, holders: this.#terms.size };
   }
 
   /** @param name of the process: node and start */
   take(name, { kind, ...facts }) {
     if (kind === 'defect') this.#violations.push(`${name}: ${facts.text}`);
     else if (kind === 'turn') this.#turn(name, facts);
+    else if (kind === 'call') this.#call(name, facts);
+    else if (kind === 'answered') this.#answeredMs.set(name, facts.atMs);
     else this.#entry(name, kind, facts);
   }
 
   /** True if the process has written and read beyond an index. */
   isPast(name, index) {
     return this.#written.get(name) > index && this.#read.get(name)?.at(-1) > index;
+  }
+
+  /** True if all keys have answered what the process has asked after a time. */
+  isAnswered(name, sinceMs) {
+    return this.#answeredMs.get(name) > sinceMs;
   }
 
   /** One sentence each. */
@@ -43,7 +55,13 @@ export class Ledger {
     const overlaps = terms.slice(0, -1)
       .filter(([, { lastMs }], n) => lastMs >= terms[n + 1][1].firstMs)
       .map(([epoch, { name }]) => `${name} had a turn of epoch ${epoch} after a later one began`);
-    return [...this.#violations, ...lost, ...overlaps];
+    const overtaken = [...this.#calls].flatMap(([pair, byEpoch]) => {
+      const spans = [...byEpoch].toSorted(([one], [other]) => one - other);
+      return spans.slice(1)
+        .filter(([, { first }], n) => first <= spans[n][1].last)
+        .map(([epoch, { first }]) => `${pair} ${first} in epoch ${epoch}, out of order`);
+    });
+    return [...this.#violations, ...lost, ...overlaps, ...overtaken];
   }
 
   #entry(name, kind, { index, command }) {
@@ -52,13 +70,24 @@ export class Ledger {
     if (this.#commands.get(index) !== command || this.#indices.get(command) !== index)
       this.#violations.push(`${name} has ${command} at ${index}, and others have not`);
     if (kind === 'read') {
-      if (!this.#read.has(name)) this.#read.set(name, []);
-      this.#read.get(name).push(index);
+      this.#read.getOrInsert(name, []).push(index);
       return;
     }
     this.#acknowledged.add(index);
     this.#written.set(name, index);
     this.index = Math.max(this.index, index);
+  }
+
+  /** Only the reports of one process come in order, so epochs are compared at the end. */
+  #call(name, { key, epoch, from, round }) {
+    const pair = `${key} had from ${from} the call`;
+    const span = this.#calls.getOrInsert(pair, new Map())
+      .getOrInsert(epoch, { name, first: round, last: -1 });
+    if (span.name !== name)
+      this.#violations.push(`${name} and ${span.name} held ${key} in epoch ${epoch}`);
+    else if (round <= span.last) this.#violations.push(`${pair} ${round} after ${span.last}`);
+    span.last = round;
+    this.#callCount += 1;
   }
 
   #turn(name, { epoch, atMs }) {

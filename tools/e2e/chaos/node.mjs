@@ -1,6 +1,7 @@
 /** A node of a chaos run as a process. Its argument is the data of `place`, as JSON. */
 import { ActorsError, createActorSystem } from '@ganglion/actors';
-import { Holder, place, report } from './parts.mjs';
+import { nodeRuntime } from '@ganglion/runtime';
+import { callKeys, Holder, place, report } from './parts.mjs';
 
 function end(text) {
   report('ended', { text });
@@ -9,13 +10,15 @@ function end(text) {
 
 // It does not outlive its run.
 process.stdin.on('end', () => process.exit(0)).resume();
+const data = JSON.parse(process.argv[2]);
 try {
   const system = await createActorSystem({
     workers: 1,
-    clusterData: JSON.parse(process.argv[2]),
+    clusterData: data,
     onEvent: (event) => event.kind === 'ended' && end(event.text),
   }, { cluster: place });
   system.singleton('holder', Holder);
+  await callKeys(system, data.name, nodeRuntime());
 } catch (error) {
   if (!(error instanceof ActorsError)) throw error;
   end(error.message);

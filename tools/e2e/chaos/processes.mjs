@@ -17,10 +17,10 @@ const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url));
  * and `child` of its present process.
  * @param onReport is given a process's name and what it reports
  */
-export async function startProcesses(count, onReport) {
+export async function startProcesses(count, scheme, onReport) {
   const root = mkdtempSync(join(tmpdir(), 'ganglion-chaos-'));
   const nodes = (await freePorts(count)).map((port, n) =>
-    ({ id: `n${n}`, address: `tcp://127.0.0.1:${port}`, routes: {}, links: [] }));
+    ({ id: `n${n}`, address: `${scheme}://127.0.0.1:${port}`, routes: {}, links: [] }));
   const links = [];
   for (const source of nodes) {
     for (const target of nodes.filter((other) => other !== source)) {

@@ -1,18 +1,20 @@
 /**
- * A cluster of real processes under one fault after the other. After each, every node must write
- * and read again; at the end all are killed at once, and must still have every command.
+ * A cluster of real processes under one fault after the other. After each, every node must write,
+ * read and reach all keys again; at the end all are killed at once, and must have every command.
  */
 import { spawnSync } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { raftDefaults } from '@ganglion/distribution';
-import { seededRandom } from '@ganglion/runtime';
+import { nodeRuntime, seededRandom } from '@ganglion/runtime';
 import { Ledger } from './ledger.mjs';
 import { startProcesses } from './processes.mjs';
 
 /** For whatever a run waits for: two joins that time out, and a lease. */
 const WAIT_MS_MAX = 150_000;
 const CUT_MS_MAX = 2 * raftDefaults.leaseMs;
+
+const { clock } = nodeRuntime();
 
 /** Why no disk can be filled here, if so. */
 export const chaosAbsence =
@@ -43,17 +45,17 @@ const FAULTS = {
   },
   kill,
   /** Of all links of a node, or of some. */
-  async cut({ random }, { links }) {
+  async cut({ random, sever }, { links }) {
     const isWhole = random.below(2) === 0;
-    for (const link of links) if (isWhole || random.below(2) === 0) link.cut();
+    for (const link of links) if (isWhole || random.below(2) === 0) sever(link);
     await sleep(random.below(CUT_MS_MAX));
     for (const link of links) link.heal();
   },
-  /** From each other node in turn, so from the leader too: all go on meanwhile (ROUTE-1). */
+  /** From each other node in turn, so from the leader too: all go on (ROUTE-1, DETOUR-1). */
   async part(scene, node) {
     for (const other of scene.nodes.filter((each) => each !== node)) {
       const links = node.links.filter((link) => other.links.includes(link));
-      for (const link of links) link.cut();
+      for (const link of links) scene.sever(link);
       await recovery(scene);
       for (const link of links) link.heal();
     }
@@ -70,19 +72,23 @@ async function nextTurn({ ledger, until }) {
 
 async function recovery({ nodes, ledger, until }) {
   const { index } = ledger;
-  await until('progress of all nodes', () => nodes.every(({ name }) => ledger.isPast(name, index)));
+  const nowMs = clock.monotonicMs();
+  const ofAll = (isThere) => () => nodes.every(({ name }) => isThere(name));
+  await until('progress of all nodes', ofAll((name) => ledger.isPast(name, index)));
+  await until('answers of all keys', ofAll((name) => ledger.isAnswered(name, nowMs)));
 }
 
 /**
  * Goes on for `seconds`, and until each fault has happened. The seed chooses victims and times;
  * what the processes make of them differs from run to run. Resolves to `{ violations, counts }`.
+ * @param transport `wss` or `tcp`
  * @param say is given a line for each fault, and for each node that stops by itself
  */
-export async function runChaos({ nodes: count, seconds, seed, say }) {
+export async function runChaos({ nodes: count, seconds, seed, transport, say }) {
   const ledger = new Ledger();
   const reports = new EventEmitter();
   const endMs = performance.now() + 1_000 * seconds;
-  const { nodes, stop } = await startProcesses(count, (name, report) => {
+  const { nodes, stop } = await startProcesses(count, transport, (name, report) => {
     if (report.kind === 'ended') say(`${name} stopped: ${report.text}`);
     else ledger.take(name, report);
     reports.emit('report');
@@ -95,14 +101,17 @@ export async function runChaos({ nodes: count, seconds, seed, say }) {
       });
     }
   }
-  const scene = { nodes, ledger, until, random: seededRandom(seed) };
   const round = Object.entries(FAULTS);
   let faults = 0;
+  /** In every second round links fall silent, and do not end. */
+  const isMute = () => Math.floor(faults / round.length) % 2 === 1;
+  const sever = (link) => (isMute() ? link.mute() : link.cut());
+  const scene = { nodes, ledger, until, sever, random: seededRandom(seed) };
   try {
     await recovery(scene);
     for (; faults < round.length || performance.now() < endMs; faults += 1) {
       const [kind, fault] = round[faults % round.length];
-      say(kind);
+      say(isMute() && (kind === 'cut' || kind === 'part') ? `${kind}, silently` : kind);
       await fault(scene, nodes[scene.random.below(count)]);
       await recovery(scene);
     }

@@ -49,6 +49,37 @@ it('DETOUR-1: a link that is slow to connect takes one detour, and no more', asy
   expect(nodes.dialed).toEqual(['ab', 'ac', 'cb', 'ab']);
 });
 
+it('DETOUR-1: a link that was slow to connect long ago waits no longer than others', async () => {
+  const nodes = await CutNodes.start();
+  nodes.network.heal();
+  nodes.delaysMs.set('ab', 4_000);
+  await nodes.arrives(70_000);
+  nodes.network.cut('a', 'b');
+  expect(await nodes.arrives(1_500)).toBe(true);
+});
+
+it('DETOUR-1: a guide that has failed is asked again while the direct way hangs', async () => {
+  const nodes = await CutNodes.start();
+  nodes.delaysMs.set('ab', HANG_MS);
+  nodes.network.cut('c', 'b');
+  await nodes.arrives(1_500);
+  nodes.network.heal();
+  await nodes.time.run(700);
+  expect(nodes.arrived).toHaveLength(1);
+});
+
+it('DETOUR-1: after many in vain, a guide that has helped once is one among others', async () => {
+  const nodes = await CutNodes.start('abcd');
+  nodes.network.cut('d', 'b');
+  await nodes.arrives(5_000);
+  nodes.network.cut('c', 'b');
+  await nodes.arrives(120_000);
+  nodes.network.heal();
+  for (const id of 'ac') nodes.network.cut(id, 'b');
+  await nodes.time.run(60_000);
+  expect(nodes.arrived).toHaveLength(2);
+});
+
 it('DETOUR-1: a guide that hangs holds up no direct connection, and does not end it', async () => {
   const nodes = await CutNodes.start();
   nodes.delaysMs.set('ac', HANG_MS);
@@ -165,6 +196,66 @@ it('DETOUR-2: a guide that is none any more is left for another, but not for nob
   await nodes.time.run(2_200);
   expect([await nodes.arrives(5_000), nodes.open]).toEqual([true, ['ad', 'db']]);
   expect(nodes.told).toEqual(['a to b through c', 'a to b through d']);
+});
+
+/** `a` has a direct connection to `b`, and has just heard of it. */
+async function connected(): Promise<CutNodes> {
+  const nodes = await CutNodes.start();
+  nodes.network.heal();
+  await nodes.arrives(200);
+  nodes.dialed.length = 0;
+  return nodes;
+}
+
+/** All packets between `a` and `b` are dropped from now on. */
+function drop(nodes: CutNodes): void {
+  nodes.network.silence('a');
+  nodes.network.cut('a', 'b');
+  nodes.delaysMs.set('ab', HANG_MS);
+  nodes.closeMs = 5_000;
+}
+
+it.each([
+  [1, 6_000], [MIB, 11_000],
+])('DETOUR-3: where packets are dropped, %i bytes take a detour after %i ms', async (bytes, ms) => {
+  const nodes = await connected();
+  drop(nodes);
+  expect([await nodes.arrives(ms, new Uint8Array(bytes)), askedBy(nodes)]).toEqual([false, []]);
+  await nodes.time.run(500);
+  expect(nodes.arrived).toHaveLength(2);
+  await nodes.time.run(30_000);
+  expect([await nodes.arrives(50), askedBy(nodes)]).toEqual([true, ['ac']]);
+  expect(nodes.told).toEqual(['a to b through c']);
+});
+
+it('DETOUR-3: a node that is full is tried once, and keeps its connection', async () => {
+  const nodes = await connected();
+  nodes.delaysMs.set('ab', 800);
+  nodes.isFull = true;
+  await nodes.arrives(14_000);
+  expect([nodes.dialed, nodes.node('a').links.bufferedBytes('b')]).toEqual([['ab'], 1]);
+  nodes.isFull = false;
+  await nodes.time.run(200);
+  drop(nodes);
+  expect(await nodes.arrives(7_000)).toBe(true);
+});
+
+it('DETOUR-3: a tunnel to a node that is full is kept', async () => {
+  const nodes = await CutNodes.start();
+  await nodes.arrives(3_000);
+  nodes.isFull = true;
+  await nodes.arrives(14_000);
+  expect(askedBy(nodes)).toEqual(['ac']);
+});
+
+it('DETOUR-3: nothing is tried for a node without guides, until it has some', async () => {
+  const nodes = await connected();
+  drop(nodes);
+  nodes.guides = [];
+  expect([await nodes.arrives(9_000), nodes.dialed]).toEqual([false, []]);
+  nodes.guides = ['c'];
+  await nodes.time.run(2_500);
+  expect(nodes.arrived).toHaveLength(2);
 });
 
 it('LINK-1: nothing is lost with a guide', async () => {

@@ -44,7 +44,7 @@ async function pair() {
   };
   await ask(1_000);
   const connects = (): number[] => [a.connects.length, b.connects.length];
-  return { network, seen, pass, ask, silenceOne, connects };
+  return { a, network, seen, pass, ask, silenceOne, connects };
 }
 
 it('LINK-4: the silence of both connections is waited out once, and no more follow', async () => {
@@ -75,4 +75,14 @@ it('LINK-4: an acknowledgement ends the doubt', async () => {
   expect(connects()).toEqual([2, 1]);
   await pass(2_000);
   expect(connects()).toEqual([2, 2]);
+});
+
+it('what a connection brings after it was replaced does not count', async () => {
+  const { a, seen, ask, silenceOne, connects } = await pair();
+  await silenceOne();
+  await ask(silenceMs + 1_500);
+  const [[, replaced]] = a.connects;
+  replaced.onFrame(Uint8Array.of(0xff));
+  await ask(1_000);
+  expect([a.node.refusals.malformed, connects()[0], seen.answers]).toEqual([0, 2, 4]);
 });

@@ -1,8 +1,8 @@
 /**
  * The way to one node: connects when something waits, and again when a connection breaks.
  *
- * Invariant: it has one connection at a time, and makes no other before the last one has closed.
- * So what was sent as it is and comes back is in no buffer any more, and may be changed.
+ * Invariant: it has one connection at a time, and makes no other while the last one may read what
+ * it was given as it is. So what comes back is in no buffer any more, and may be changed.
  *
  * LINK-4: connections fall silent together. When the node has replaced its own and no end of that
  *   was seen here, this one is in doubt until it answers: its silence counts from its last answer,
@@ -10,7 +10,7 @@
  *   two nodes cannot drive each other to connect again and again.
  */
 import { RuntimeError } from '@ganglion/runtime';
-import type { Connection } from '@ganglion/runtime/contract';
+import type { Connection, ConnectionHandler } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import { Detour } from './detour.js';
 import type { Receipt, ReceivedRider } from './link-frames.js';
@@ -24,6 +24,9 @@ import { sendOrClose } from './send-or-close.js';
 
 /** For a connection in doubt to acknowledge a first byte: two round trips between regions. */
 const DOUBT_MS = 1_000;
+
+/** Of `silenceMs`, until a detour looks for a cut. By default a stalled node is suspect by then. */
+const CUT_SHARE = 1 / 3;
 
 /** From one attempt to connect to the next: doubled each time, less up to a half at random. */
 const PAUSE = Object.freeze({ minMs: 50, maxMs: 5_000 });
@@ -59,6 +62,8 @@ export class Link {
   /** LINK-4: it is in doubt while this is the later of the two. */
   #doubtedMs = -Infinity;
   #connection: Connection | undefined;
+  /** Of the last attempt; earlier ones are not listened to. */
+  #handler: ConnectionHandler | undefined;
   #closed: (() => void) | undefined;
   /** When the first frame began to wait, or the last one arrived. */
   #progressMs: number;
@@ -144,9 +149,9 @@ export class Link {
   tick(nowMs: number): void {
     if (this.#outbox.count === 0) return;
     this.#recallRider();
-    const isSilent = this.#phase === 'open' && this.#isSilent(nowMs);
+    const isSilent = this.#phase === 'open' && this.#isLost(nowMs);
     const isUnanswered = this.#phase === 'greeting' && nowMs - this.#heardMs >= GREETING_MS;
-    if (isSilent || isUnanswered) this.#close();
+    if (isSilent || isUnanswered) this.#abandon();
     else if (this.#phase === 'idle') this.#connect();
   }
 
@@ -172,8 +177,13 @@ export class Link {
     this.#outbox.end();
   }
 
-  #isSilent(nowMs: number): boolean {
+  #isLost(nowMs: number): boolean {
     const { silenceMs } = this.#options;
+    return this.#isSilent(nowMs, silenceMs) ||
+      (this.#isSilent(nowMs, CUT_SHARE * silenceMs) && this.#detour?.isCut(this.#heardMs) === true);
+  }
+
+  #isSilent(nowMs: number, silenceMs: number): boolean {
     const patienceMs = this.#doubtedMs > this.#heardMs ? Math.min(DOUBT_MS, silenceMs) : silenceMs;
     return nowMs - this.#heardMs >= silenceMs && nowMs - this.#progressMs >= patienceMs;
   }
@@ -189,6 +199,12 @@ export class Link {
     this.#connection.close();
   }
 
+  /** A silent connection does not answer a close either: that is not waited for without need. */
+  #abandon(): void {
+    this.#close();
+    if (!this.#outbox.isLending) this.#pause();
+  }
+
   #connect(): void {
     const { addressOf, clock, transport } = this.#options;
     if (this.#isOver || clock.monotonicMs() < this.#notBeforeMs) return;
@@ -198,9 +214,9 @@ export class Link {
       return;
     }
     this.#enter('connecting');
-    const handler = {
-      onFrame: (frame: Uint8Array) => this.#take(frame),
-      onClose: () => this.#pause(),
+    const handler: ConnectionHandler = this.#handler = {
+      onFrame: (frame) => void (handler === this.#handler && this.#take(frame)),
+      onClose: () => void (handler === this.#handler && this.#pause()),
     };
     const connecting = (this.#detour ?? transport).connect(address, handler);
     connecting.then((connection) => this.#greet(connection), (error) => {
@@ -218,6 +234,7 @@ export class Link {
     this.#attempts += 1;
     this.#notBeforeMs = clock.monotonicMs() + pauseMs * (1 - random.float() / 2);
     this.#connection = undefined;
+    this.#detour?.rest();
     this.#enter('idle');
     this.#closed?.();
   }

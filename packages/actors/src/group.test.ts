@@ -165,6 +165,6 @@ test('a broadcast refuses what it would not wait for', () => {
   expect(() => all.broadcast((member) => member.ask.get())).toThrow('goes with gather');
 });
 
-test.each([[undefined], ['ab'], [[undefined]], [[{}]]])('%j is no group', (refs) => {
+test.each([[undefined], ['ab'], [[undefined]], [[{}]], [Array(2)]])('%j is no group', (refs) => {
   expect(() => group(refs as never)).toThrow('a group needs a list of references to actors');
 });

@@ -178,5 +178,5 @@ function resolveGatherOptions(options: GatherOptions): Required<GatherOptions> {
 }
 
 function areRefs(given: unknown): boolean {
-  return Array.isArray(given) && given.every((ref) => ref instanceof ActorRefObject);
+  return Array.isArray(given) && given.values().every((ref) => ref instanceof ActorRefObject);
 }

@@ -5,6 +5,8 @@ import { ClusterNames } from './cluster-names.js';
 import type { ClusterNamesParts } from './cluster-names.js';
 import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
+import { Handovers } from './handovers.js';
+import type { HandoversParts } from './handovers.js';
 import { isLetGo } from './let-go.js';
 import { Pace } from './pace.js';
 import type { Peer, StandIn } from './peer.js';
@@ -20,12 +22,14 @@ import { Whereabouts } from './whereabouts.js';
 import type { WhereaboutsParts } from './whereabouts.js';
 
 /** What it needs of the exchange and the control thread. */
-export type ClusterWideParts = WhereaboutsParts &
-  Omit<SingletonTreeParts & SingletonParts & ClusterNamesParts, 'whereabouts' | 'onLeft'>;
+export type ClusterWideParts = WhereaboutsParts & HandoversParts &
+  Omit<SingletonTreeParts & SingletonParts & ClusterNamesParts, keyof OwnParts>;
+
+type OwnParts = Pick<SingletonParts, 'whereabouts' | 'handovers' | 'onLeft'>;
 
 /** See the file's header. */
 export class ClusterWide {
-  readonly #parts: ClusterWideParts & Pick<SingletonParts, 'onLeft'>;
+  readonly #parts: ClusterWideParts & OwnParts;
   readonly #whereabouts: Whereabouts;
   readonly #names: ClusterNames;
   /** Of the singletons and trees that this node is ready to run, by key. */
@@ -36,11 +40,14 @@ export class ClusterWide {
   #left: (readonly IdWords[])[] = [];
 
   constructor(parts: ClusterWideParts) {
-    this.#parts = { ...parts, onLeft: (actors) => void this.#left.push(actors) };
+    const whereabouts = this.#whereabouts = new Whereabouts(parts);
+    this.#parts = {
+      ...parts, whereabouts,
+      handovers: new Handovers(parts, whereabouts),
+      onLeft: (actors) => void this.#left.push(actors),
+    };
     this.#pace = new Pace(parts.thread);
-    this.#whereabouts = new Whereabouts(parts);
-    this.#names = new ClusterNames(
-      { ...parts, whereabouts: this.#whereabouts }, (tenancy) => this.#stand(tenancy));
+    this.#names = new ClusterNames(this.#parts, (tenancy) => this.#stand(tenancy));
   }
 
   /** A thread here wants a reference to one. The first image of a singleton's name counts. */
@@ -49,8 +56,7 @@ export class ClusterWide {
     this.#whereabouts.follow(key, standIn);
     if (!request.isSingleton || this.#tenancies.has(key)) return;
     const image = { behaviour, stateBytes, bytes: request.bytes };
-    const singleton = new Singleton({ ...this.#parts, whereabouts: this.#whereabouts }, key, image);
-    this.#keep(key, singleton.tenancy);
+    this.#keep(key, new Singleton(this.#parts, key, image).tenancy);
   }
 
   /** This node is ready to run a tree. The first plan of a name counts. */
@@ -96,6 +102,8 @@ export class ClusterWide {
     if (frame.kind === FrameKind.seek) this.#whereabouts.sought(peer, frame);
     else if (frame.kind === FrameKind.located) this.#whereabouts.told(peer, frame);
     else if (frame.kind === FrameKind.key) this.#whereabouts.import(peer, frame);
+    else if (frame.kind === FrameKind.moving) this.#whereabouts.moving(peer, frame);
+    else if (frame.kind === FrameKind.kept) this.#parts.handovers.kept(peer, frame);
     else return false;
     return true;
   }
@@ -129,6 +137,11 @@ export class ClusterWide {
       for (const tenancy of all()) tenancy.stay();
       throw error;
     }
+  }
+
+  /** Hands singletons and trees over. Names stay with their actors, which have yet to end. */
+  async stop(): Promise<void> {
+    await Promise.all(this.#tenancies.values().map((tenancy) => tenancy.leave()));
   }
 
   #keep(key: string, tenancy: Tenancy): void {

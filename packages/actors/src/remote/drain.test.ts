@@ -113,7 +113,7 @@ async function leaving(deskOf: (node: 'a' | 'b', nodes: Nodes) => ActorRef<typeo
   }
   let hasLeft = false;
   void b.leave().then(() => (hasLeft = true));
-  await passBusy(5);
+  await passBusy(1_015); // beyond HANDOVER-2
   b.step(0);
   const outcome = async (): Promise<readonly [boolean, number]> => {
     await pass(nodes, 20);

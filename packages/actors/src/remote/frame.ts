@@ -81,8 +81,12 @@ export const FrameKind = Object.freeze({
   stragglers: 31,
   /** The sender has that shard's lease now, in the epoch, and asks who they are. */
   successor: 32,
+  /** Who has the name in the payload, in the epoch, is about to move and wants no more mail. */
+  moving: 33,
+  /** Answers `moving`: none follows. */
+  kept: 34,
   /** This word and a payload: another `tell` with the head of the one before, which has no rest. */
-  repeat: 33,
+  repeat: 35,
 });
 
 /** One frame. What its kind does not use is 0. */

@@ -35,6 +35,8 @@ export class Leases {
   readonly #lease: Consensus['lease'];
   readonly #onLoss: () => void;
   readonly #held = new Map<Lease, Held>();
+  /** Of those that were given back, until the cluster knows. */
+  readonly #releases = new Set<Promise<unknown>>();
   /** All that a node has held may come at once. */
   readonly #pace: Pace;
   /** What the workers were told last. */
@@ -79,7 +81,10 @@ export class Leases {
   /** Lets another node have it. Nothing may run under it any more. */
   release(lease: Lease): void {
     this.#held.delete(lease);
-    void lease.release().catch(() => undefined); // it ends with this node's session
+    const release: Promise<unknown> = lease.release()
+      .catch(() => undefined) // it ends with this node's session
+      .then(() => this.#releases.delete(release));
+    this.#releases.add(release);
   }
 
   /** See LEASES-4. */
@@ -92,9 +97,8 @@ export class Leases {
     this.#isClosed = true;
     this.#timer?.cancel();
     await this.#pace.turn(); // after those that have just come, which are given back
-    const held = [...this.#held.keys()];
-    this.#held.clear();
-    await Promise.all(held.map((lease) => lease.release().catch(() => undefined)));
+    for (const lease of this.#held.keys()) this.release(lease);
+    await Promise.all(this.#releases);
   }
 
   /** Between two looks a new one is looked at alone, or n of them would take n²/2 looks. */

@@ -1,7 +1,5 @@
 /** The actors that one node has started in a shard, in one epoch. */
-import { idKey, indexOfId } from '../actor-id.js';
 import { ActorBlock } from '../layouts.js';
-import { waitingFor } from '../mail-account.js';
 import { Phase, Signal } from '../phases.js';
 import { placeActor } from '../spawn.js';
 import type { IdWords } from '../spawn.js';
@@ -9,8 +7,8 @@ import type { ActorThread } from '../thread.js';
 import type { Placement } from '../worker-threads.js';
 import { isLetGo } from './let-go.js';
 import type { Peer } from './peer.js';
+import { workOf } from './work-of.js';
 
-const { scheduled } = ActorBlock.plain;
 const { phase } = ActorBlock.word;
 /** Actors before those that have ended are looked for. */
 const SWEEP_AT = 64;
@@ -94,12 +92,9 @@ export class ShardActors {
     let backlog = 0;
     for (const own of this.#byKey.values()) {
       if (this.#dismissed.has(own)) continue;
-      // In this order: a worker marks an actor as scheduled before it gives credits back.
-      const waiting = Math.max(0, waitingFor(thread, indexOfId(own.low)));
-      const busy = thread.words[thread.blockOf(own.low) + scheduled];
-      const work = waiting + busy + (awaited.get(idKey(own.low, own.high)) ?? 0);
+      const work = workOf(thread, own, awaited);
       if (work === 0 && !own.users.some(maySend)) this.#dismiss(own);
-      else if (thread.isAlive(own.low, own.high)) backlog += work;
+      else backlog += work;
     }
     return backlog;
   }

@@ -157,8 +157,8 @@ test('a node that leaves ends its tree in order, and the next has it at once', a
   await nodes.settle();
   expect([seller.id.node, one.id.node]).toEqual([1, 1]);
   const left = a.leave();
-  // It looks every 2 ms whether its last frames have arrived (DRAIN-1).
-  for (let look = 0; look < 2; look += 1) await nodes.settle().then(() => a.time.run(2));
+  // It looks for the answer of b (HANDOVER-1), then whether its last frames have arrived (DRAIN-1).
+  for (const ms of [10, 2, 2]) await nodes.settle().then(() => a.time.run(ms));
   await settled(nodes, left);
   expect([await settled(nodes, seller.ask.orders()), seller.id.node]).toEqual([0, 2]);
   expect([await settled(nodes, one.ask.orders()), one.id.node]).toEqual([0, 2]);

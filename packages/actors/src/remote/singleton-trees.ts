@@ -17,10 +17,13 @@ import type { SupervisorPlan } from '../protocol.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { LEASE_LOST } from '../worker/fence.js';
+import type { Handovers } from './handovers.js';
 import type { Leases } from './leases.js';
+import { clusterKey } from './request.js';
 import { Restarts } from './restarts.js';
 import { Tenancy } from './tenancy.js';
 import type { Tenant } from './tenancy.js';
+import type { Whereabouts } from './whereabouts.js';
 
 /** Makes a tree that runs under a lease of an epoch. @param onEnd called when it was released */
 export type PlantTree = (
@@ -33,6 +36,8 @@ export type PlantTree = (
 export interface SingletonTreeParts {
   readonly thread: ActorThread;
   readonly leases: Leases;
+  readonly whereabouts: Whereabouts;
+  readonly handovers: Handovers;
   readonly plant: PlantTree;
   readonly emit: (event: SystemEvent) => void;
   /** These end because the node leaves; their workers may not have returned their mail yet. */
@@ -71,6 +76,8 @@ export class SingletonTree implements Tenant {
   }
 
   async end(): Promise<void> {
+    const { whereabouts, handovers } = this.#parts;
+    await handovers.prepare(whereabouts.below(clusterKey('child', `${this.#name}/`)));
     const tree = this.#tree;
     await tree?.stop();
     this.#tree = undefined;

@@ -17,6 +17,7 @@ import type { IdWords, SpawnImage } from '../spawn.js';
 import { childDefaults } from '../supervisor-spec.js';
 import type { ActorThread } from '../thread.js';
 import type { Placement } from '../worker-threads.js';
+import type { Handovers } from './handovers.js';
 import type { Leases } from './leases.js';
 import { Restarts } from './restarts.js';
 import { Tenancy } from './tenancy.js';
@@ -29,6 +30,7 @@ export interface SingletonParts {
   readonly emit: (event: SystemEvent) => void;
   readonly place: () => Placement;
   readonly whereabouts: Whereabouts;
+  readonly handovers: Handovers;
   /** As in `SingletonTreeParts`. */
   readonly onLeft: (actors: readonly IdWords[]) => void;
 }
@@ -74,6 +76,7 @@ export class Singleton implements Tenant {
     const ended = new Promise<void>((resolve) => {
       this.#onEnd = resolve;
     });
+    await this.#parts.handovers.prepare(new Map([[this.#key, own]]));
     const timer = timers.after(childDefaults.shutdownMs, () => this.#kill());
     mail.notices.signal(own.low, own.high, Signal.shutdown);
     await ended;

@@ -29,6 +29,8 @@ export class Tenancy {
   readonly #tenant: Tenant;
   #lease: Lease | undefined;
   #wait: AbortController | undefined;
+  /** Of the tenant, for a leave; a stop may come meanwhile. */
+  #end: Promise<void> | undefined;
   #isResigned = false;
   #isLeaving = false;
 
@@ -75,7 +77,8 @@ export class Tenancy {
   /** See TENANCY-2. */
   async leave(): Promise<void> {
     this.#isLeaving = true;
-    if (this.#lease !== undefined) await this.#tenant.end();
+    if (this.#lease !== undefined) await (this.#end ??= this.#tenant.end());
+    this.#end = undefined;
     this.release();
   }
 

@@ -71,7 +71,7 @@ test('WATCH-1: the last exit of a child is told once when its tree moves', async
   const frail = nodes.system('a').singleton('Tree', SPEC).ref('frail');
   const seen = await watch(nodes, 'a', frail);
   void nodes.system('b').leave();
-  await pass(nodes, 6);
+  await pass(nodes, 16);
   expect([await seen(), frail.incarnation, frail.id.node]).toEqual([['shutdown 1'], 2, 1]);
 });
 

@@ -133,6 +133,22 @@ export class Whereabouts {
       peer.send(FrameKind.located, { ...epochFields(epoch), detail: this.#number, payload });
   }
 
+  /** The actors of this node whose names begin so. */
+  below(prefix: string): ReadonlyMap<string, IdWords> {
+    const found = this.#own.values().filter(({ name }) => name.startsWith(prefix));
+    return new Map(found.map(({ name, actor }) => [name, actor]));
+  }
+
+  /** Has the other nodes that follow a name keep their mail (HANDOVER-1). @returns who they are */
+  tellMoving(name: string): readonly Peer[] {
+    const own = this.#own.get(name);
+    if (own === undefined) return [];
+    const others = [...this.#followers.get(name) ?? []].filter((peer) => peer !== this.#parts.self);
+    const fields = { ...epochFields(own.epoch), payload: encodeUtf8(name) };
+    for (const peer of others) peer.send(FrameKind.moving, fields);
+    return others;
+  }
+
   /** An actor of this node has ended for good. */
   ended({ low, high }: IdWords): void {
     for (const name of this.#names.get(idKey(low, high)) ?? []) {
@@ -237,6 +253,16 @@ export class Whereabouts {
       else if (standIn.actor !== undefined)
         this.#parts.unbind(standIn, missing('noActor', 'its name was taken from it'));
     }
+  }
+
+  /** The actor of a name wants no more mail, unless a later holder is known already. */
+  moving(peer: Peer, frame: Frame): void {
+    const followed = this.#followed.get(decodeUtf8(frame.payload));
+    if (followed?.latest?.epoch === epochIn(frame)) {
+      followed.latest.hasEnded = true;
+      for (const standIn of followed.standIns) standIn.isMoving = standIn.actor !== undefined;
+    }
+    peer.send(FrameKind.kept, frame);
   }
 
   /** A node is there that may not know what this one follows. */

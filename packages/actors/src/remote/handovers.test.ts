@@ -1,0 +1,180 @@
+/** Singletons and trees of a node that leaves or stops, while others go on sending to them. */
+import type { Timers } from '@ganglion/runtime/contract';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { actor } from '../behaviour.js';
+import type { ActorRef } from '../contract/ref.js';
+import { pass, settled } from '../fixtures/stepping.js';
+import { reply, u32 } from '../kinds.js';
+import { child, supervisor } from '../supervisor-spec.js';
+import { SteppedControl } from '../testing/stepped-control.js';
+import type { SteppedSystem } from '../testing/stepped.js';
+import { steppedCluster } from '../testing/stepped-cluster.js';
+import { Exchange } from './exchange.js';
+
+/** Of the test that runs. */
+let world: {
+  readonly timers: Timers;
+  /** Numbers of jobs, as they were done. */
+  readonly done: number[];
+  jobMs: number;
+  last: () => Promise<unknown>;
+};
+
+export const Smith = actor(import.meta.url, 'Smith', {
+  init: () => undefined,
+  messages: { job: reply({ number: u32 }, u32), spin: {} },
+  receive: {
+    job: async (self, message) => {
+      const { number } = message;
+      if (world.jobMs > 0) await world.timers.sleep(world.jobMs);
+      world.done.push(number);
+      message.reply(self.ref.id.node);
+    },
+    spin: async (self) => {
+      self.ref.tell.spin();
+      await world.timers.sleep(5);
+    },
+  },
+  terminate: async () => void await world.last(),
+});
+
+export const Idler = actor(import.meta.url, 'Idler', {
+  init: () => undefined,
+  messages: {},
+  receive: {},
+  terminate: () => world.timers.sleep(4_000),
+});
+
+const forge = supervisor({ children: [child('first', Smith), child('second', Smith)] });
+type SmithOf = (system: SteppedSystem) => ActorRef<typeof Smith>;
+const KINDS: Readonly<Record<string, SmithOf>> = {
+  singleton: (system) => system.singleton('smith', Smith),
+  tree: (system) => system.singleton('Forge', forge).ref('first'),
+};
+
+/** Node a has the smith; b is next in line, and c only asks. */
+async function scene(smithOf: SmithOf) {
+  const nodes = steppedCluster(['a', 'b', 'c'], { behaviours: [Smith, Idler], workers: 1 });
+  const a = nodes.system('a');
+  world = { timers: a.time.timers, done: [], jobMs: 0, last: async () => undefined };
+  const refs = [];
+  for (const id of 'abc') {
+    refs.push(smithOf(nodes.system(id)));
+    await nodes.settle();
+  }
+  const [own, , smith] = refs;
+  const outcomes: (number | string)[] = [];
+  const ask = (number: number): void => void smith.ask.job({ number })
+    .catch((error: { code: string }) => error.code).then((outcome) => outcomes.push(outcome));
+  return { nodes, a, own, smith, ask, outcomes };
+}
+
+/** A stepped system has no `stop`; its control thread does. */
+function stop(system: SteppedSystem): void {
+  const leave = vi.spyOn(SteppedControl.prototype, 'leave');
+  leave.mockImplementation(async function post(this: SteppedControl) {
+    this.post({ kind: 'stop' });
+  });
+  void system.leave();
+  leave.mockRestore();
+}
+
+const ENDS = { leave: (system: SteppedSystem) => void system.leave(), stop };
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, number) => number);
+
+describe.each(Object.keys(KINDS))('a %s', (kind) => {
+  test.each(['leave', 'stop'] as const)('HANDOVER-1: fails no ask in a %s', async (how) => {
+    const { nodes, a, ask, outcomes } = await scene(KINDS[kind]);
+    world.last = () => world.timers.sleep(300);
+    for (const number of upTo(100)) {
+      ask(number);
+      if (number === 5) ENDS[how](a);
+      await pass(nodes, 10, 5);
+    }
+    expect(world.done).toEqual(upTo(100));
+    expect(outcomes).toEqual(upTo(100).map((number) => (number <= 5 ? 1 : 2)));
+  });
+
+  test('HANDOVER-2: does what waits while that becomes less, for two seconds', async () => {
+    const { nodes, a, ask, outcomes } = await scene(KINDS[kind]);
+    world.jobMs = 450;
+    for (const number of upTo(10)) ask(number);
+    await nodes.settle();
+    void a.leave();
+    await pass(nodes, 3_000, 10);
+    expect(outcomes.slice(0, 4)).toEqual([1, 1, 1, 1]);
+    expect(outcomes.slice(5)).toEqual(Array(5).fill('ACTORS_EXITED'));
+  });
+
+  test('HANDOVER-2: that is never idle holds the others up for a second', async () => {
+    const { nodes, a, own, ask, outcomes } = await scene(KINDS[kind]);
+    own.tell.spin();
+    await pass(nodes, 20);
+    void a.leave();
+    await pass(nodes, 20);
+    ask(0);
+    await pass(nodes, 1_100, 5);
+    expect(outcomes).toEqual([2]);
+  });
+
+  test('HANDOVER-1: waits for no node that is suspect', async () => {
+    const { nodes, a, ask, outcomes } = await scene(KINDS[kind]);
+    nodes.change('c', 'suspect');
+    void a.leave();
+    await pass(nodes, 50);
+    expect(a.exits).toHaveLength(kind === 'tree' ? 0 : 1);
+    nodes.change('c', 'alive');
+    await pass(nodes, 10);
+    ask(0);
+    await pass(nodes, 10);
+    expect(outcomes).toEqual([2]);
+  });
+
+  test('is handed over once if a stop overtakes a leave', async () => {
+    const { nodes, a, ask, outcomes } = await scene(KINDS[kind]);
+    let hasLeft = false;
+    world.last = () => world.timers.sleep(kind === 'tree' ? 2_000 : 4_000);
+    void a.leave().finally(() => (hasLeft = true));
+    stop(a);
+    await pass(nodes, 4_200, 10);
+    ask(0);
+    await pass(nodes, 10);
+    expect([outcomes, hasLeft]).toEqual([[2], true]);
+  });
+
+  test('of a node that stops is handed over before the other actors there end', async () => {
+    const { nodes, a, ask, outcomes } = await scene(KINDS[kind]);
+    await settled(nodes, a.supervise('Other', supervisor({ children: [child('slow', Idler)] })));
+    stop(a);
+    await pass(nodes, 20);
+    ask(0);
+    await pass(nodes, 20);
+    expect(outcomes).toEqual([2]);
+  });
+});
+
+test('HANDOVER-1: the children of a tree reach each other until they have shut down', async () => {
+  const { nodes, a, own } = await scene(KINDS['tree']);
+  const answers: number[] = [];
+  world.last = async () => {
+    world.last = async () => undefined;
+    answers.push(await own.ask.job({ number: 0 }));
+  };
+  const left = a.leave();
+  await pass(nodes, 50);
+  await settled(nodes, left);
+  expect(answers).toEqual([1]);
+});
+
+test('a stop goes on whose singleton is on a worker that is stuck', async () => {
+  const { nodes, a } = await scene(KINDS['singleton']);
+  const close = vi.spyOn(Exchange.prototype, 'close');
+  onTestFinished(() => close.mockRestore());
+  const others = nodes.ends.filter((end) => end !== a.workers[0]);
+  stop(a);
+  for (let ms = 0; ms < 10_500; ms += 10) {
+    for (let end; (end = others.find(({ hasWork }) => hasWork)) !== undefined;) end.step();
+    await a.time.run(10);
+  }
+  expect(close).toHaveBeenCalledOnce();
+});

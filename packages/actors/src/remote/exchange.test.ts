@@ -361,6 +361,23 @@ test('WHEREABOUTS-2: what is told late of an earlier actor changes nothing', asy
   }
 });
 
+test.for([[4, 1], [5, 0]])('HANDOVER-1: a move in epoch %i, of 5', async ([number, sent]) => {
+  const node = near();
+  const { link, system } = node;
+  await standIn(node, 7);
+  const total = system.actorInCluster('total', Total);
+  await system.settle();
+  const told = link.last(FrameKind.behaviour);
+  link.receive(FrameKind.behaviour, told);
+  const payload = new TextEncoder().encode('name/total');
+  link.receive(FrameKind.located, { ...far(8), number: 5, fromLow: told.number, payload });
+  link.receive(FrameKind.moving, { number, payload });
+  total.tell.add({ by: 1 });
+  await system.settle();
+  expect(link.sent.filter(({ kind }) => kind === FrameKind.tell)).toHaveLength(sent);
+  expect(link.last(FrameKind.kept).payload).toEqual(payload);
+});
+
 test('WHEREABOUTS-5: mail is refused for the latest actor alone, until its end', async () => {
   const { link, system } = near();
   const total = system.actorInCluster('total', Total);

@@ -7,6 +7,7 @@ import { pass, settled } from '../fixtures/stepping.js';
 import { reply, u32 } from '../kinds.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { SteppedControl } from '../testing/stepped-control.js';
+import { SteppedSeat } from '../testing/stepped-seats.js';
 import type { SteppedSystem } from '../testing/stepped.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import { Exchange } from './exchange.js';
@@ -128,6 +129,21 @@ describe.each(Object.keys(KINDS))('a %s', (kind) => {
     ask(0);
     await pass(nodes, 10);
     expect(outcomes).toEqual([2]);
+  });
+
+  test('is handed over again after a leave that was refused', async () => {
+    const { nodes, a, own } = await scene(KINDS[kind]);
+    for (const id of 'bc') nodes.change(id, 'gone');
+    const refusal = vi.spyOn(SteppedSeat.prototype, 'leave').mockRejectedValue(new Error('no'));
+    onTestFinished(() => refusal.mockRestore());
+    let ends = 0;
+    world.last = async () => void (ends += 1);
+    for (const number of [1, 2]) {
+      a.leave().catch(() => undefined);
+      await pass(nodes, 50);
+      await settled(nodes, own.ask.job({ number }));
+    }
+    expect(ends).toBe(kind === 'tree' ? 4 : 2);
   });
 
   test('is handed over once if a stop overtakes a leave', async () => {

@@ -79,6 +79,21 @@ test('a lease that comes after the end is given back, and no other is asked for'
     .toEqual([undefined, undefined, ['1000']]);
 });
 
+test('a close waits until the cluster knows of a lease that was given back before', async () => {
+  const { leases, pass } = holder();
+  const lease = await leases.take('1000', () => undefined) as Lease;
+  const known = Promise.withResolvers<void>();
+  lease.release = () => known.promise;
+  leases.release(lease);
+  let isClosed = false;
+  void leases.close().then(() => (isClosed = true));
+  await pass();
+  expect(isClosed).toBe(false);
+  known.resolve();
+  await pass();
+  expect(isClosed).toBe(true);
+});
+
 test('PACE-1: a burst of leases leaves timers a turn, and a close gives all back', async () => {
   const { leases, time, released, pass } = holder(() => void (time.nowMs += 1));
   let begun = 0;

@@ -258,10 +258,8 @@ export class Whereabouts {
   /** The actor of a name wants no more mail, unless a later holder is known already. */
   moving(peer: Peer, frame: Frame): void {
     const followed = this.#followed.get(decodeUtf8(frame.payload));
-    if (followed?.latest?.epoch === epochIn(frame)) {
-      followed.latest.hasEnded = true;
+    if (followed?.latest?.epoch === epochIn(frame))
       for (const standIn of followed.standIns) standIn.isMoving = standIn.actor !== undefined;
-    }
     peer.send(FrameKind.kept, frame);
   }
 

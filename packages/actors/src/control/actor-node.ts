@@ -9,7 +9,9 @@ import type { IdWords } from '../spawn.js';
 import { childDefaults } from '../supervisor-spec.js';
 import { RecentTimes } from './restart-policy.js';
 import { NOBODY, notStarted } from './supervision.js';
-import type { Ending, Node, Parent, StartOutcome, SupervisedActors } from './supervision.js';
+import type {
+  Ending, Node, Parent, PrepareStop, StartOutcome, SupervisedActors,
+} from './supervision.js';
 
 const LOST = 'its worker was lost';
 
@@ -29,6 +31,7 @@ export class ActorNode implements Node {
   #onStop: (() => void) | undefined;
   #startTimer: Timer | undefined;
   #exitTimer: Timer | undefined;
+  #stopTimer: Timer | undefined;
   #tooLate = false;
   #stopped: Promise<void> = Promise.resolve();
 
@@ -102,24 +105,16 @@ export class ActorNode implements Node {
     } else if (!stopping) this.parent.childExited(this, ending);
   }
 
-  stop(): Promise<void> {
+  stop(prepare?: PrepareStop): Promise<void> {
     if (this.#state !== 'starting' && this.#state !== 'running') return Promise.resolve();
     if (this.stopping) return this.#stopped;
-    this.#stopped = new Promise((resolve) => {
-      const { shutdownMs } = this.plan;
-      const kill = (): void => this.#actors.kill(this.#id);
-      const timer =
-        shutdownMs === 0 || shutdownMs === Infinity
-          ? undefined
-          : this.#actors.timers.after(shutdownMs, kill);
-      this.#onStop = () => {
-        timer?.cancel();
-        resolve();
-      };
-      if (shutdownMs === 0) kill();
-      else this.#actors.shutdown(this.#id);
-    });
-    return this.#stopped;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#stopped = promise;
+    this.#onStop = resolve;
+    const prepared = prepare?.(this);
+    if (prepared === undefined) this.#shutDown();
+    else void prepared.then(() => this.#onStop === resolve && this.#shutDown());
+    return promise;
   }
 
   kill(): Promise<void> {
@@ -133,6 +128,14 @@ export class ActorNode implements Node {
     this.#actors.release(id);
     this.#id = NOBODY;
     return [id];
+  }
+
+  #shutDown(): void {
+    const { shutdownMs } = this.plan;
+    const kill = (): void => this.#actors.kill(this.#id);
+    if (shutdownMs === 0) return kill();
+    if (shutdownMs !== Infinity) this.#stopTimer = this.#actors.timers.after(shutdownMs, kill);
+    this.#actors.shutdown(this.#id);
   }
 
   #place(): void {
@@ -180,6 +183,7 @@ export class ActorNode implements Node {
 
   #settleStop(): void {
     this.#exitTimer?.cancel();
+    this.#stopTimer?.cancel();
     this.#onStop?.();
     this.#onStop = undefined;
   }

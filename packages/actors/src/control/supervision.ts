@@ -75,6 +75,9 @@ export interface Ending {
   readonly event?: number | undefined;
 }
 
+/** Called when the turn of an actor has come to be shut down, which waits for what it returns. */
+export type PrepareStop = (actor: Pick<Node, 'path' | 'id'>) => Promise<void> | undefined;
+
 /** How a start ended. `stopped`: somebody stopped it meanwhile. */
 export type StartOutcome =
   | { readonly state: 'running' }
@@ -95,8 +98,8 @@ export interface Node {
   restarts: number;
   /** Its state is `down`. Never rejects. */
   start(): Promise<StartOutcome>;
-  /** Resolves when it is down. */
-  stop(): Promise<void>;
+  /** Resolves when it is down. @param prepare is of no use to one that is stopping already */
+  stop(prepare?: PrepareStop): Promise<void>;
   /** The same at once, for everybody below it as well. */
   kill(): Promise<void>;
   /**

@@ -11,7 +11,9 @@ import { ChildCommands } from './child-commands.js';
 import { LoneRestarts } from './lone-restarts.js';
 import { callsForRestart, decideRestart, RecentTimes } from './restart-policy.js';
 import { NOBODY, notStarted } from './supervision.js';
-import type { Ending, Node, Parent, StartOutcome, SupervisedActors } from './supervision.js';
+import type {
+  Ending, Node, Parent, PrepareStop, StartOutcome, SupervisedActors,
+} from './supervision.js';
 
 /** A restart of several children. */
 interface GroupRestart {
@@ -107,9 +109,9 @@ export class SupervisorNode implements Node, Parent {
     });
   }
 
-  stop(): Promise<void> {
+  stop(prepare?: PrepareStop): Promise<void> {
     this.#stopAsked = true;
-    return this.#halt();
+    return this.#halt(prepare);
   }
 
   kill(): Promise<void> {
@@ -337,13 +339,13 @@ export class SupervisorNode implements Node, Parent {
     this.release();
   }
 
-  #halt(): Promise<void> {
+  #halt(prepare?: PrepareStop): Promise<void> {
     if (this.#state === 'down') return Promise.resolve();
-    if (this.#state !== 'stopping') this.#stopped = this.#stopChildren();
+    if (this.#state !== 'stopping') this.#stopped = this.#stopChildren(prepare);
     return this.#stopped;
   }
 
-  async #stopChildren(): Promise<void> {
+  async #stopChildren(prepare: PrepareStop | undefined): Promise<void> {
     this.#era += 1;
     this.#setState('stopping');
     this.#lone.cancelAll();
@@ -353,8 +355,8 @@ export class SupervisorNode implements Node, Parent {
     this.#current = undefined;
     const children = [...this.#children.values()];
     if (this.spec.strategy === 'simpleOneForOne')
-      await Promise.all(children.map((child) => child.stop()));
-    else for (const child of children.toReversed()) await child.stop();
+      await Promise.all(children.map((child) => child.stop(prepare)));
+    else for (const child of children.toReversed()) await child.stop(prepare);
     const added = children.filter((child) => !this.#listed.includes(child));
     const ids = added.flatMap((child) => this.forget(child));
     if (ids.length > 0) await this.#actors.ended(ids);

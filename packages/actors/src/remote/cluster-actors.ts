@@ -26,8 +26,6 @@ export type ClusterActorsParts =
 
 /** As long as the cluster's own stop waits for a leave (DEPARTURE-3). */
 const LEAVE_GRACE_MS = 3_000;
-/** For singletons at a stop. One whose worker is stuck ends only with that. */
-const HANDOVERS_MS = 10_000;
 
 /** See the file's header. */
 export class ClusterActors {
@@ -115,25 +113,19 @@ export class ClusterActors {
     });
   }
 
-  /** Hands all over. A leave under way gets time first: it may have the only vote. */
+  /** Hands the shards over. A leave under way gets time first: it may have the only vote. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    await this.#within(LEAVE_GRACE_MS, this.#leaving);
+    await new Promise<void>((resolve) => {
+      const limit = this.#timers.after(LEAVE_GRACE_MS, resolve);
+      void Promise.allSettled([this.#leaving]).then(() => limit.cancel()).then(resolve);
+    });
     await this.shards.leave();
-    await this.#within(HANDOVERS_MS, this.once.stop());
   }
 
   /** Lets other nodes take over. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.leases.close();
-  }
-
-  /** Resolves when it has settled, or after the limit. */
-  #within(limitMs: number, awaited: Promise<void> | undefined): Promise<void> {
-    return new Promise((resolve) => {
-      const limit = this.#timers.after(limitMs, resolve);
-      void Promise.allSettled([awaited]).then(() => limit.cancel()).then(resolve);
-    });
   }
 }

@@ -18,8 +18,12 @@ import { Singleton } from './singletons.js';
 import type { SingletonParts } from './singletons.js';
 import type { Tenancy } from './tenancy.js';
 import type { ToldExit } from './told-exit.js';
+import { until } from './until.js';
 import { Whereabouts } from './whereabouts.js';
 import type { WhereaboutsParts } from './whereabouts.js';
+
+/** For their handover in a stop. One whose worker is stuck ends only with that. */
+const SINGLETONS_MS = 10_000;
 
 /** What it needs of the exchange and the control thread. */
 export type ClusterWideParts = WhereaboutsParts & HandoversParts &
@@ -139,9 +143,18 @@ export class ClusterWide {
     }
   }
 
-  /** Hands singletons and trees over. Names stay with their actors, which have yet to end. */
-  async stop(): Promise<void> {
-    await Promise.all(this.#tenancies.values().map((tenancy) => tenancy.leave()));
+  /** In a stop, when the turn of a tree has come that runs here. */
+  async handOverTree(name: string): Promise<void> {
+    await this.#tenancies.get(clusterKey('tree', name))?.leave();
+  }
+
+  /** In a stop, after all trees. One that no other node refers to ends with the other actors. */
+  async handOverSingletons(): Promise<void> {
+    const moving = new Set(this.#tenancies.entries()
+      .filter(([key]) => this.#whereabouts.othersFollowing(key).length > 0)
+      .map(([, tenancy]) => tenancy));
+    for (const tenancy of moving) void tenancy.leave().then(() => moving.delete(tenancy));
+    await until(this.#parts.thread, SINGLETONS_MS, () => moving.size === 0);
   }
 
   #keep(key: string, tenancy: Tenancy): void {

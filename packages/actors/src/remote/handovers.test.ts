@@ -3,6 +3,8 @@ import type { Timers } from '@ganglion/runtime/contract';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
+import type { SupervisorSpec } from '../contract/supervision.js';
+import { Control } from '../control/control.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { reply, u32 } from '../kinds.js';
 import { child, supervisor } from '../supervisor-spec.js';
@@ -18,8 +20,16 @@ let world: {
   /** Numbers of jobs, as they were done. */
   readonly done: number[];
   jobMs: number;
+  /** The `terminate` of a smith, and of an idler. */
   last: () => Promise<unknown>;
+  idle: () => Promise<unknown>;
 };
+
+function worldOf({ time: { timers } }: SteppedSystem): typeof world {
+  return {
+    timers, done: [], jobMs: 0, last: async () => undefined, idle: () => timers.sleep(4_000),
+  };
+}
 
 export const Smith = actor(import.meta.url, 'Smith', {
   init: () => undefined,
@@ -43,7 +53,7 @@ export const Idler = actor(import.meta.url, 'Idler', {
   init: () => undefined,
   messages: {},
   receive: {},
-  terminate: () => world.timers.sleep(4_000),
+  terminate: async () => void await world.idle(),
 });
 
 const forge = supervisor({ children: [child('first', Smith), child('second', Smith)] });
@@ -53,11 +63,12 @@ const KINDS: Readonly<Record<string, SmithOf>> = {
   tree: (system) => system.singleton('Forge', forge).ref('first'),
 };
 
-/** Node a has the smith; b is next in line, and c only asks. */
-async function scene(smithOf: SmithOf) {
+/** Node a has the smith; b is next in line, and c asks. @param older a tree of a's own */
+async function scene(smithOf: SmithOf, older?: SupervisorSpec) {
   const nodes = steppedCluster(['a', 'b', 'c'], { behaviours: [Smith, Idler], workers: 1 });
   const a = nodes.system('a');
-  world = { timers: a.time.timers, done: [], jobMs: 0, last: async () => undefined };
+  world = worldOf(a);
+  if (older !== undefined) await settled(nodes, a.supervise('Older', older));
   const refs = [];
   for (const id of 'abc') {
     refs.push(smithOf(nodes.system(id)));
@@ -93,7 +104,9 @@ describe.each(Object.keys(KINDS))('a %s', (kind) => {
       await pass(nodes, 10, 5);
     }
     expect(world.done).toEqual(upTo(100));
-    expect(outcomes).toEqual(upTo(100).map((number) => (number <= 5 ? 1 : 2)));
+    // The first child of the tree serves while the second shuts down.
+    const served = kind === 'tree' ? 35 : 6;
+    expect(outcomes).toEqual(upTo(100).map((number) => (number < served ? 1 : 2)));
   });
 
   test('HANDOVER-2: does what waits while that becomes less, for two seconds', async () => {
@@ -158,28 +171,73 @@ describe.each(Object.keys(KINDS))('a %s', (kind) => {
     expect([outcomes, hasLeft]).toEqual([[2], true]);
   });
 
-  test('of a node that stops is handed over before the other actors there end', async () => {
-    const { nodes, a, ask, outcomes } = await scene(KINDS[kind]);
+  test('serves the younger trees of a node that stops until they have ended', async () => {
+    const { nodes, a, own, ask, outcomes } = await scene(KINDS[kind]);
+    const answers: number[] = [];
+    world.idle = async () => {
+      await world.timers.sleep(1_000);
+      answers.push(await own.ask.job({ number: 0 }));
+    };
     await settled(nodes, a.supervise('Other', supervisor({ children: [child('slow', Idler)] })));
     stop(a);
+    for (const number of [1, 2]) {
+      await pass(nodes, 600, 10);
+      ask(number);
+    }
+    await pass(nodes, 10);
+    expect([answers, outcomes]).toEqual([[1], [1, 2]]);
+  });
+
+  test('that no other node refers to ends without delay', async () => {
+    const nodes = steppedCluster(['a', 'b'], { behaviours: [Smith], workers: 1 });
+    const a = nodes.system('a');
+    let ends = 0;
+    world = { ...worldOf(a), last: async () => void (ends += 1) };
+    KINDS[kind](a).tell.spin();
     await pass(nodes, 20);
-    ask(0);
+    void a.leave();
     await pass(nodes, 20);
-    expect(outcomes).toEqual([2]);
+    expect(ends).toBeGreaterThan(0);
   });
 });
 
-test('HANDOVER-1: the children of a tree reach each other until they have shut down', async () => {
-  const { nodes, a, own } = await scene(KINDS['tree']);
-  const answers: number[] = [];
-  world.last = async () => {
-    world.last = async () => undefined;
-    answers.push(await own.ask.job({ number: 0 }));
-  };
-  const left = a.leave();
-  await pass(nodes, 50);
-  await settled(nodes, left);
-  expect(answers).toEqual([1]);
+test('the lease of a tree does not wait for the older trees of a node that stops', async () => {
+  const older = supervisor({ children: [child('slow', Idler)] });
+  const { nodes, a, ask, outcomes } = await scene(KINDS['tree'], older);
+  stop(a);
+  await pass(nodes, 20);
+  ask(0);
+  await pass(nodes, 20);
+  expect(outcomes).toEqual([2]);
+});
+
+test('HANDOVER-1: a child serves while those that stop before it take their time', async () => {
+  const slow = supervisor({ children: [child('first', Smith), child('slow', Idler)] });
+  const { nodes, a, ask, outcomes } = await scene((system) =>
+    system.singleton('Forge', supervisor({ children: [child('inner', slow)] })).ref('inner/first'));
+  world.last = () => world.timers.sleep(300);
+  void a.leave();
+  for (const number of upTo(45)) {
+    await pass(nodes, 100, 10);
+    ask(number);
+  }
+  await pass(nodes, 10);
+  expect([world.done, outcomes[38], outcomes[41]]).toEqual([upTo(45), 1, 2]);
+});
+
+test('a child that ends while its handover is prepared is not waited for', async () => {
+  const { nodes, a, own, ask, outcomes } = await scene(KINDS['tree']);
+  own.tell.spin();
+  void a.leave();
+  await pass(nodes, 100, 5);
+  a.exit(own, 'killed');
+  await pass(nodes, 20);
+  ask(0);
+  await pass(nodes, 20);
+  const shutdown = vi.spyOn(Control.prototype, 'shutdown');
+  onTestFinished(() => shutdown.mockRestore());
+  await pass(nodes, 2_000, 10);
+  expect([outcomes, shutdown.mock.calls]).toEqual([[2], []]);
 });
 
 test('a stop goes on whose singleton is on a worker that is stuck', async () => {

@@ -1,8 +1,9 @@
 /**
- * What goes before the end of a singleton, or of a tree, on a node that leaves or stops.
+ * What goes before the end of a singleton, or of a child of its tree, on a node that leaves or
+ * stops. Nothing does for one that no other node refers to.
  *
  * HANDOVER-1: the other nodes keep their mail for it from then on, until the next holder is known.
- *   Its own node does not: the children of a tree may need each other until they have shut down.
+ *   A child serves until its turn to shut down has come.
  * HANDOVER-2: it handles what was sent before, while that becomes less. Asks wait elsewhere all
  *   that time, so the limits are short; what is left then goes back to its senders.
  */
@@ -15,9 +16,9 @@ import { until } from './until.js';
 import type { Whereabouts } from './whereabouts.js';
 import { workOf } from './work-of.js';
 
-/** Until the other nodes have answered, and until the actors have less to do than before. */
+/** Until the other nodes have answered, and until the actor has less to do than before. */
 const PATIENCE_MS = 1_000;
-/** For all that they have to do. With the time for answers, less than an ask has by default. */
+/** For all that it has to do. With the time for answers, less than an ask has by default. */
 const DRAIN_MS = 2_000;
 
 export interface HandoversParts {
@@ -38,28 +39,29 @@ export class Handovers {
     this.#whereabouts = whereabouts;
   }
 
-  /** Resolves when these actors, each after its name, may be shut down. */
-  async prepare(actors: ReadonlyMap<string, IdWords>): Promise<void> {
-    const { thread, awaited } = this.#parts;
-    const senders = [...actors.keys()].map((name) => {
-      const told = new Set(this.#whereabouts.tellMoving(name));
-      this.#senders.set(name, told);
-      return told;
-    });
-    await until(thread, PATIENCE_MS, () =>
-      senders.every((told) => told.values().every(({ state }) => state !== 'alive')));
-    for (const name of actors.keys()) this.#senders.delete(name);
-    let [least, endMs] = [Infinity, 0];
-    await until(thread, DRAIN_MS, () => {
-      const nowMs = thread.clock.monotonicMs();
-      const work = actors.values().reduce((sum, own) => sum + workOf(thread, own, awaited()), 0);
-      if (work < least) [least, endMs] = [work, nowMs + PATIENCE_MS];
-      return work === 0 || nowMs >= endMs;
-    });
+  /** Resolves when the actor of a name may be shut down; undefined if it may now. */
+  prepare(name: string, actor: IdWords): Promise<void> | undefined {
+    const senders = this.#whereabouts.tellMoving(name);
+    return senders.length === 0 ? undefined : this.#drain(name, actor, new Set(senders));
   }
 
   /** A node keeps its mail for a name. */
   kept(peer: Peer, { payload }: Frame): void {
     this.#senders.get(decodeUtf8(payload))?.delete(peer);
+  }
+
+  async #drain(name: string, actor: IdWords, senders: Set<Peer>): Promise<void> {
+    const { thread, awaited } = this.#parts;
+    this.#senders.set(name, senders);
+    const maySend = ({ state }: Peer): boolean => state === 'alive';
+    await until(thread, PATIENCE_MS, () => !senders.values().some(maySend));
+    this.#senders.delete(name);
+    let [least, endMs] = [Infinity, 0];
+    await until(thread, DRAIN_MS, () => {
+      const nowMs = thread.clock.monotonicMs();
+      const work = workOf(thread, actor, awaited());
+      if (work < least) [least, endMs] = [work, nowMs + PATIENCE_MS];
+      return work === 0 || nowMs >= endMs;
+    });
   }
 }

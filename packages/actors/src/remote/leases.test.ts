@@ -94,6 +94,15 @@ test('a close waits until the cluster knows of a lease that was given back befor
   expect(isClosed).toBe(true);
 });
 
+test('but not of one that was lost', async () => {
+  const { leases, time } = holder();
+  const lease = await leases.take('1000', () => undefined) as Lease;
+  lease.release = () => Promise.withResolvers<void>().promise;
+  time.nowMs = 2_000;
+  leases.lookIfFenced();
+  await expect(leases.close()).resolves.toBeUndefined();
+});
+
 test('PACE-1: a burst of leases leaves timers a turn, and a close gives all back', async () => {
   const { leases, time, released, pass } = holder(() => void (time.nowMs += 1));
   let begun = 0;

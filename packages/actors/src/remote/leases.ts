@@ -80,11 +80,10 @@ export class Leases {
 
   /** Lets another node have it. Nothing may run under it any more. */
   release(lease: Lease): void {
-    this.#held.delete(lease);
     const release: Promise<unknown> = lease.release()
       .catch(() => undefined) // it ends with this node's session
       .then(() => this.#releases.delete(release));
-    this.#releases.add(release);
+    if (this.#held.delete(lease)) this.#releases.add(release);
   }
 
   /** See LEASES-4. */
@@ -133,6 +132,7 @@ export class Leases {
     const isGood = nowMs < held.untilMs && lease.isHeld();
     if (isGood) held.untilMs = Math.floor(nowMs + lease.validForMs());
     else {
+      this.#held.delete(lease); // no close waits for a cluster that this node has lost
       this.release(lease);
       held.lost();
       this.#onLoss();

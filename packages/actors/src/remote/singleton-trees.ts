@@ -23,7 +23,6 @@ import { clusterKey } from './request.js';
 import { Restarts } from './restarts.js';
 import { Tenancy } from './tenancy.js';
 import type { Tenant } from './tenancy.js';
-import type { Whereabouts } from './whereabouts.js';
 
 /** Makes a tree that runs under a lease of an epoch. @param onEnd called when it was released */
 export type PlantTree = (
@@ -36,7 +35,6 @@ export type PlantTree = (
 export interface SingletonTreeParts {
   readonly thread: ActorThread;
   readonly leases: Leases;
-  readonly whereabouts: Whereabouts;
   readonly handovers: Handovers;
   readonly plant: PlantTree;
   readonly emit: (event: SystemEvent) => void;
@@ -76,10 +74,9 @@ export class SingletonTree implements Tenant {
   }
 
   async end(): Promise<void> {
-    const { whereabouts, handovers } = this.#parts;
-    await handovers.prepare(whereabouts.below(clusterKey('child', `${this.#name}/`)));
     const tree = this.#tree;
-    await tree?.stop();
+    const { handovers } = this.#parts;
+    await tree?.stop(({ path, id }) => handovers.prepare(clusterKey('child', path), id));
     this.#tree = undefined;
     this.#parts.onLeft(tree?.release() ?? []);
   }

@@ -133,19 +133,17 @@ export class Whereabouts {
       peer.send(FrameKind.located, { ...epochFields(epoch), detail: this.#number, payload });
   }
 
-  /** The actors of this node whose names begin so. */
-  below(prefix: string): ReadonlyMap<string, IdWords> {
-    const found = this.#own.values().filter(({ name }) => name.startsWith(prefix));
-    return new Map(found.map(({ name, actor }) => [name, actor]));
+  /** The other nodes that follow the name of an actor here. */
+  othersFollowing(name: string): readonly Peer[] {
+    const followers = this.#own.has(name) ? this.#followers.get(name) : undefined;
+    return [...followers ?? []].filter((peer) => peer !== this.#parts.self);
   }
 
-  /** Has the other nodes that follow a name keep their mail (HANDOVER-1). @returns who they are */
+  /** Has those keep their mail (HANDOVER-1). @returns who they are */
   tellMoving(name: string): readonly Peer[] {
-    const own = this.#own.get(name);
-    if (own === undefined) return [];
-    const others = [...this.#followers.get(name) ?? []].filter((peer) => peer !== this.#parts.self);
-    const fields = { ...epochFields(own.epoch), payload: encodeUtf8(name) };
-    for (const peer of others) peer.send(FrameKind.moving, fields);
+    const others = this.othersFollowing(name);
+    const epoch = epochFields(this.#own.get(name)?.epoch ?? 0);
+    for (const peer of others) peer.send(FrameKind.moving, { ...epoch, payload: encodeUtf8(name) });
     return others;
   }
 

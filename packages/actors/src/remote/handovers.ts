@@ -27,6 +27,8 @@ export interface HandoversParts {
   readonly awaited: () => ReadonlyMap<number, number>;
 }
 
+const isAlive = ({ state }: Peer): boolean => state === 'alive';
+
 /** See the file's header. */
 export class Handovers {
   readonly #parts: HandoversParts;
@@ -53,8 +55,7 @@ export class Handovers {
   async #drain(name: string, actor: IdWords, senders: Set<Peer>): Promise<void> {
     const { thread, awaited } = this.#parts;
     this.#senders.set(name, senders);
-    const maySend = ({ state }: Peer): boolean => state === 'alive';
-    await until(thread, PATIENCE_MS, () => !senders.values().some(maySend));
+    await until(thread, PATIENCE_MS, () => !senders.values().some(isAlive));
     this.#senders.delete(name);
     let [least, endMs] = [Infinity, 0];
     await until(thread, DRAIN_MS, () => {

@@ -75,7 +75,7 @@ export interface Ending {
   readonly event?: number | undefined;
 }
 
-/** Called when the turn of an actor has come to be shut down, which waits for what it returns. */
+/** Called for actors that stop in order, when their turn has come. Each waits for its promise. */
 export type PrepareStop = (actor: Pick<Node, 'path' | 'id'>) => Promise<void> | undefined;
 
 /** How a start ended. `stopped`: somebody stopped it meanwhile. */

@@ -355,7 +355,7 @@ export class SupervisorNode implements Node, Parent {
     this.#current = undefined;
     const children = [...this.#children.values()];
     if (this.spec.strategy === 'simpleOneForOne')
-      await Promise.all(children.map((child) => child.stop(prepare)));
+      await Promise.all(children.map((child) => child.stop()));
     else for (const child of children.toReversed()) await child.stop(prepare);
     const added = children.filter((child) => !this.#listed.includes(child));
     const ids = added.flatMap((child) => this.forget(child));

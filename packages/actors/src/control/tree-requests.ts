@@ -86,7 +86,7 @@ export class TreeRequests {
   /** Stops the trees, the youngest first, and ends them for good; then the singletons. */
   async stop(): Promise<void> {
     for (const tree of [...this.#trees].toReversed()) {
-      if (tree.plan.epoch !== undefined) await this.#clusterWide()?.handOverTree(tree.path);
+      await this.#clusterWide()?.handOverTree(tree.path);
       await tree.stop();
       tree.release();
     }

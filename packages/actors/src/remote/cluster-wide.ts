@@ -143,7 +143,7 @@ export class ClusterWide {
     }
   }
 
-  /** In a stop, when the turn of a tree has come that runs here. */
+  /** In a stop, when the turn of a tree has come. One that is this node's own is left alone. */
   async handOverTree(name: string): Promise<void> {
     await this.#tenancies.get(clusterKey('tree', name))?.leave();
   }

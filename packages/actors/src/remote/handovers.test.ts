@@ -230,14 +230,23 @@ test('a child that ends while its handover is prepared is not waited for', async
   own.tell.spin();
   void a.leave();
   await pass(nodes, 100, 5);
+  const shutdown = vi.spyOn(Control.prototype, 'shutdown');
+  onTestFinished(() => shutdown.mockRestore());
   a.exit(own, 'killed');
   await pass(nodes, 20);
   ask(0);
   await pass(nodes, 20);
-  const shutdown = vi.spyOn(Control.prototype, 'shutdown');
-  onTestFinished(() => shutdown.mockRestore());
-  await pass(nodes, 2_000, 10);
   expect([outcomes, shutdown.mock.calls]).toEqual([[2], []]);
+});
+
+test('a singleton that no other node refers to is not ended before the other actors', async () => {
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Smith], workers: 1 });
+  const a = nodes.system('a');
+  world = worldOf(a);
+  await settled(nodes, KINDS['singleton'](a).ask.job({ number: 0 }));
+  stop(a);
+  await pass(nodes, 100);
+  expect(a.exits).toEqual([]);
 });
 
 test('a stop goes on whose singleton is on a worker that is stuck', async () => {

@@ -133,10 +133,9 @@ export class Whereabouts {
       peer.send(FrameKind.located, { ...epochFields(epoch), detail: this.#number, payload });
   }
 
-  /** The other nodes that follow the name of an actor here. */
+  /** The other nodes that follow a name. */
   othersFollowing(name: string): readonly Peer[] {
-    const followers = this.#own.has(name) ? this.#followers.get(name) : undefined;
-    return [...followers ?? []].filter((peer) => peer !== this.#parts.self);
+    return [...this.#followers.get(name) ?? []].filter((peer) => peer !== this.#parts.self);
   }
 
   /** Has those keep their mail (HANDOVER-1). @returns who they are */

@@ -54,7 +54,7 @@ export interface SocketTransportOptions extends TransportLimits {
    * socket is destroyed. `ws` cannot see a peer take more: there it is the time for all of it,
    * as it is after `Connection.hurry`.
    * No transport sees that of the bytes which the system has already: a slow link needs more.
-   * A pause of this thread counts too.
+   * A pause of this thread counts for a quarter of it at most.
    * @default 5000
    */
   readonly closeTimeoutMs?: number;

@@ -106,7 +106,7 @@ it.each([
   const { socket, connection, take } = await connected();
   connection.send(new Uint8Array(8 * MIB));
   await take(0);
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
   connection.close();
   await take(bytes);
   vi.advanceTimersByTime(CLOSE_MS);

@@ -11,6 +11,7 @@ import type { Socket } from 'node:net';
 
 import { isBytes } from '../bytes.js';
 import type { Connection, ConnectionHandler } from '../contract.js';
+import { closeTimer } from './close-timer.js';
 import { FrameReader, FrameWriter, MARK } from './frames.js';
 import type { FramesEnd } from './frames.js';
 import { untakenBytes, writeAtOnce } from './handles.js';
@@ -69,7 +70,7 @@ export class StreamConnection implements Connection {
       socket.destroy(); // what TLS finds wrong does not end the socket
     });
     socket.on('drain', () => this.#flush());
-    socket.on('close', () => clearTimeout(this.#timer));
+    socket.on('close', () => clearInterval(this.#timer));
   }
 
   get bufferedBytes(): number {
@@ -184,12 +185,12 @@ export class StreamConnection implements Connection {
   #expire(): void {
     const { bufferedBytes } = this;
     const untaken = untakenBytes(this.#socket);
-    this.#timer = setTimeout(() => {
+    this.#timer = closeTimer(this.#options.closeTimeoutMs, () => {
       const hasTaken = this.bufferedBytes < bufferedBytes ||
         untakenBytes(this.#socket) <= untaken - PROGRESS_BYTES;
       if (!this.#isHurried && hasTaken) this.#expire();
       else this.#socket.destroy();
-    }, this.#options.closeTimeoutMs);
+    });
   }
 
   #cause(): Error | undefined {

@@ -16,6 +16,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import type { Connection, ConnectionHandler, Listener } from '../contract.js';
 import { RuntimeError } from '../errors.js';
 import type { Place } from './addresses.js';
+import { closeTimer } from './close-timer.js';
 import { dial } from './dial.js';
 import type { ResolvedOptions } from './options.js';
 import {
@@ -34,6 +35,8 @@ const CLOSE = Object.freeze({ normal: 1_000, unsupported: 1_003, none: 1_005, to
 const WAITING_FRAME_BYTES = 320;
 /** So many may wait however low `bufferedBytesMax` is. */
 const WAITING_FRAMES_MIN = 16_384;
+/** The longest that a timer of Node waits. */
+const NEVER_MS = 2 ** 31 - 1;
 const BINARY = Object.freeze({ binary: true });
 
 /** Tells when a close begins: ws calls `close` itself for a peer that closes or breaks a rule. */
@@ -136,14 +139,14 @@ class WsConnection implements Connection {
   }
 
   /**
-   * Before the timer of ws, which gives no error: Node would make one for each write that waits,
-   * and hold up the thread for seconds.
+   * In place of the timer of ws, which gives no error: Node would make one for each write that
+   * waits, and hold up the thread for seconds.
    */
   #expire(): void {
     const { closeTimeoutMs } = this.#options;
     const why = `no close within ${closeTimeoutMs} ms`;
-    const timer = setTimeout(() => this.#stream()?.destroy(new Error(why)), closeTimeoutMs);
-    this.#socket.once('close', () => clearTimeout(timer));
+    const timer = closeTimer(closeTimeoutMs, () => this.#stream()?.destroy(new Error(why)));
+    this.#socket.once('close', () => clearInterval(timer));
   }
 
   #cause(code: number): Error | undefined {
@@ -165,8 +168,8 @@ class WsConnection implements Connection {
 }
 
 /** Of both ends; `closeTimeout` is known to ws and not to its types. */
-function socketOptions({ frameBytesMax, closeTimeoutMs }: ResolvedOptions): object {
-  return { perMessageDeflate: false, maxPayload: frameBytesMax, closeTimeout: closeTimeoutMs };
+function socketOptions({ frameBytesMax }: ResolvedOptions): object {
+  return { perMessageDeflate: false, maxPayload: frameBytesMax, closeTimeout: NEVER_MS };
 }
 
 export function listen(

@@ -8,6 +8,8 @@
  * GATEWAY-1: slow is not silent. An answer is late `requestMs` after the last part that has come.
  * GATEWAY-2: a call that was given more time than `requestMs` is lost as soon as its endpoint is
  *   left, as for the loss of another call.
+ * GATEWAY-3: a thread that stood still has not read what came meanwhile. If it is late for the end
+ *   of a call's time, the call gets as much more, once, and `requestMs` at most.
  */
 import type { Clock, Timer, Timers } from '@ganglion/runtime/contract';
 import type { Http, HttpExchange, HttpResponse } from './http.js';
@@ -149,12 +151,12 @@ export class Gateway {
     token = '',
     limitMs: number = this.#options.requestMs,
   ): Promise<Answer<Body>> {
-    const { http, requestMs, timers } = this.#options;
+    const { http, requestMs } = this.#options;
     const { endpoint } = this;
     const request = http.send({ method, endpoint, path, body, token });
     if (limitMs > requestMs) this.#patient.set(request, endpoint);
     let lateness: string | undefined;
-    const giveUpAfter = (ms: number): Timer => timers.after(ms, () => {
+    const giveUpAfter = (ms: number): Timer => this.#limit(ms, () => {
       lateness = `no answer within ${ms} ms`;
       request.destroy();
     });
@@ -261,6 +263,18 @@ export class Gateway {
   /** Goes back to an endpoint that was passed. */
   prefer(endpoint: string): void {
     this.#at = this.#options.endpoints.indexOf(endpoint);
+  }
+
+  /** GATEWAY-3 */
+  #limit(ms: number, expire: () => void): Timer {
+    const { clock, timers, requestMs } = this.#options;
+    const dueMs = clock.monotonicMs() + ms;
+    let timer = timers.after(ms, () => {
+      const lateMs = clock.monotonicMs() - dueMs;
+      if (lateMs < 1) expire();
+      else timer = timers.after(Math.min(lateMs, requestMs), expire);
+    });
+    return { cancel: () => timer.cancel() };
   }
 
   async #authenticate(): Promise<Answer<string>> {

@@ -197,7 +197,14 @@ async function byHand() {
     else responses.set(url, response);
   };
   const endpoints = [await serve(listener), await serve(listener)] as const;
-  const gateway = gatewayTo(endpoints, { clock: time.clock, timers: time.timers });
+  let pausedMs = 0;
+  /** Time passes, and the timers come later for it. */
+  const pause = (ms: number): void => void (pausedMs += ms);
+  const clock = {
+    monotonicMs: () => time.clock.monotonicMs() + pausedMs,
+    wallMs: () => time.clock.wallMs() + pausedMs,
+  };
+  const gateway = gatewayTo(endpoints, { clock, timers: time.timers });
   const responseTo = async (path: string): Promise<ServerResponse> => {
     await expect.poll(() => responses.has(path), { interval: 1 }).toBe(true);
     return responses.get(path) as ServerResponse; // it has just been there
@@ -206,7 +213,7 @@ async function byHand() {
   const hasLeft = async (ms: number): Promise<void> => (
     expect.poll(() => time.nextDueMs, { interval: 1 }).toBe(time.clock.monotonicMs() + ms)
   );
-  return { time, endpoints, gateway, responseTo, hasLeft };
+  return { time, pause, endpoints, gateway, responseTo, hasLeft };
 }
 
 it('GATEWAY-1: an answer may take longer than requestMs while its parts come', async () => {
@@ -269,4 +276,25 @@ it('GATEWAY-2: it is lost with any other at its endpoint, and not for a late one
   expect(await Promise.all(answers)).toMatchObject([{ kind: 'lost' }, { kind: 'lost' }]);
   response.end('{}');
   expect([(await kept).kind, gateway.endpoint]).toEqual(['done', endpoints[0]]);
+});
+
+it('GATEWAY-3: an answer that came during a pause of the thread is read', async () => {
+  const { time, pause, endpoints, gateway, responseTo } = await byHand();
+  const answer = gateway.call('/a', {});
+  (await responseTo('/a')).end('{}');
+  pause(300);
+  time.advance(5_299);
+  expect(await answer).toEqual({ kind: 'done', body: {} });
+  expect([gateway.endpoint, time.pending]).toEqual([endpoints[0], 0]);
+});
+
+it('GATEWAY-3: pauses gain a call requestMs at most', async () => {
+  const { time, pause, gateway, responseTo } = await byHand();
+  const answer = gateway.call('/a', {});
+  await responseTo('/a');
+  for (let pauses = 0; pauses < 2; pauses += 1) {
+    pause(60_000);
+    time.advance(5_000);
+  }
+  expect(await answer).toEqual({ kind: 'lost', reason: 'no answer within 5000 ms' });
 });

@@ -101,6 +101,11 @@ class ForgetfulDisk implements Files {
     return path;
   }
 
+  /** Nothing is removed from outside. */
+  async inodeOf(): Promise<bigint> {
+    return 1n;
+  }
+
   async syncFolder(folder: string): Promise<void> {
     this.#call();
     for (const path of this.#durable.keys()) {
@@ -258,6 +263,7 @@ function fillUpOnWrite(disk: ForgetfulDisk): Files {
     remove: (path) => disk.remove(path),
     makeFolder: () => disk.makeFolder(),
     realPath: (path) => disk.realPath(path),
+    inodeOf: () => disk.inodeOf(),
     syncFolder: (path) => disk.syncFolder(path),
     listFiles: () => disk.listFiles(),
   };

@@ -35,6 +35,8 @@ export interface Files {
   syncFolder(path: string): Promise<void>;
   /** The path of what is there, without symbolic links. */
   realPath(path: string): Promise<string>;
+  /** The same only while the path leads to the same file; undefined if it leads to none. */
+  inodeOf(path: string): Promise<bigint | undefined>;
   /**
    * Paths relative to `path` of the files below it, also through symbolic links; none if it is not
    * there. What `isWanted` refuses, by such a path, is not looked at.
@@ -186,5 +188,6 @@ export const nodeFiles: Files = Object.freeze({
   remove: (path: string) => rm(path, { force: true }),
   makeFolder,
   realPath: (path: string) => realpath(path),
+  inodeOf: async (path: string) => (await stat(path, { bigint: true }).catch(unlessMissing))?.ino,
   listFiles: (path: string, isWanted: (name: string) => boolean) => filesIn(path, '', isWanted, []),
 });

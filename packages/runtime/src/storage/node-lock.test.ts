@@ -76,6 +76,7 @@ class SteppedFiles {
       },
       makeFolder: step,
       realPath: async (path) => path,
+      inodeOf: refuse,
       rename: refuse,
       syncFolder: refuse,
       listFiles: refuse,

@@ -57,6 +57,8 @@ export interface NodeLogParts {
   readonly name: string;
   readonly file: OpenFile;
   readonly limits: Required<StorageLimits>;
+  /** Aborted when the file is known to be gone: the log fails from then on. */
+  readonly lost: AbortSignal;
   /** Called once, when the log has closed its file. */
   readonly onClose: () => void;
 }
@@ -261,6 +263,7 @@ class NodeLog implements Log {
   async #guard<T>(step: () => Promise<T>): Promise<T> {
     if (this.#failure !== undefined) throw this.#failure;
     try {
+      this.#parts.lost.throwIfAborted();
       return await step();
     } catch (cause) {
       this.#failure = failed(this.#parts.name, cause);

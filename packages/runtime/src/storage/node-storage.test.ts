@@ -4,10 +4,11 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import type { Log } from '../contract.js';
+import type { Log, Storage } from '../contract.js';
 import { nodeFiles } from './files.js';
+import type { Files } from './files.js';
 import { nodeStorage, storageOn } from './node-storage.js';
 
 let root: string;
@@ -247,4 +248,44 @@ describe('nodeStorage', () => {
   ])('RUNTIME_OPTION_INVALID: %j', (limits, message) => {
     expect(() => nodeStorage({ root, ...limits })).toThrow(message);
   });
+});
+
+describe('a folder that is removed under an open log', () => {
+  const lost = { code: 'RUNTIME_STORAGE_FAILED', message: expect.stringContaining('was removed') };
+  let storage: Storage;
+  let log: Log;
+
+  beforeEach(async () => {
+    storage = nodeStorage({ root });
+    log = await storage.openLog('raft/log');
+    await rm(join(root, 'raft'), { recursive: true });
+  });
+
+  it('is not made again, and the log syncs no more', async () => {
+    await expect(storage.replace('raft/floor', bytes('1'))).rejects.toMatchObject(lost);
+    log.append(bytes('a'));
+    await expect(log.sync()).rejects.toMatchObject(lost);
+    await log.close();
+    expect(await readdir(root)).toEqual([]);
+  });
+
+  it('is left to whoever has made it again', async () => {
+    await (await nodeStorage({ root }).openLog('raft/log')).close();
+    await expect(storage.replace('raft/floor', bytes('1'))).rejects.toMatchObject(lost);
+    await expect(log.close()).rejects.toMatchObject(lost);
+    expect(await readdir(join(root, 'raft'))).toEqual(['log']);
+  });
+});
+
+it('a log that is closed and removed during a replace fails nothing', async () => {
+  const inodeOf = vi.fn<Files['inodeOf']>(nodeFiles.inodeOf);
+  const storage = storageOn({ ...nodeFiles, inodeOf }, { root });
+  const log = await storage.openLog('log');
+  inodeOf.mockImplementationOnce(async (path) => {
+    await log.close();
+    await storage.remove('log');
+    return nodeFiles.inodeOf(path);
+  });
+  await storage.replace('floor', bytes('1'));
+  expect(await readdir(root)).toEqual(['floor']);
 });

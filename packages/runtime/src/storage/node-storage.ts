@@ -3,7 +3,9 @@
  *
  * Invariants: (1) a name's file is only ever replaced by a rename of a synced one, whose folders
  * are synced after it; (2) operations on one name run one after another; (3) what begins with a dot
- * is a temporary file and no name; (4) an append that fails is cut off again.
+ * is a temporary file and no name; (4) an append that fails is cut off again; (5) a replace looks
+ * whether the open logs still have their files. After one was removed from outside, nothing more is
+ * replaced or synced while it is open: its records would be lost, and the folder may be another's.
  */
 import { randomInt } from 'node:crypto';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -38,6 +40,11 @@ export interface NodeStorageOptions extends StorageLimits {
   readonly quickSyncMs?: number;
 }
 
+interface OpenLog {
+  readonly inode: bigint | undefined;
+  readonly loss: AbortController;
+}
+
 function temporaryOf(path: string): string {
   return join(dirname(path), `.${basename(path)}.new`);
 }
@@ -49,7 +56,7 @@ class NodeStorage implements Storage {
   readonly #limits: Required<StorageLimits>;
   readonly #files: Files;
   readonly #processes: Processes;
-  readonly #openLogs = new Set<string>();
+  readonly #openLogs = new Map<string, OpenLog>();
   readonly #running = new Map<string, { readonly serial: Serial; users: number }>();
 
   constructor(
@@ -92,6 +99,7 @@ class NodeStorage implements Storage {
       requireBytes('content', bytes);
       this.#requireSize(name, bytes.length);
       this.#requireNoLog(name);
+      await this.#requireLogFiles();
       await this.#writeWhole(path, bytes);
     });
   }
@@ -154,8 +162,11 @@ class NodeStorage implements Storage {
       const shown = this.#shown(name);
       try {
         await this.#syncFolders(path);
-        const log = await openNodeLog({ name: shown, file, limits: this.#limits, onClose });
-        this.#openLogs.add(name);
+        const open = { inode: await this.#files.inodeOf(path), loss: new AbortController() };
+        const log = await openNodeLog({
+          name: shown, file, limits: this.#limits, lost: open.loss.signal, onClose,
+        });
+        this.#openLogs.set(name, open);
         return log;
       } catch (error) {
         await file.close();
@@ -252,6 +263,16 @@ class NodeStorage implements Storage {
     if (bytes <= limit) return;
     const message = `${this.#shown(name)} has ${bytes} bytes, the limit is ${limit}`;
     throw new RuntimeError('RUNTIME_STORAGE_LIMIT', message);
+  }
+
+  /** See invariant 5. */
+  async #requireLogFiles(): Promise<void> {
+    for (const [name, open] of this.#openLogs) {
+      const inode = await this.#files.inodeOf(join(this.#root, name));
+      if (inode === open.inode || this.#openLogs.get(name) !== open) continue;
+      open.loss.abort(new Error('it was removed or replaced while it was open'));
+      throw this.#failed(name, open.loss.signal.reason);
+    }
   }
 
   #requireNoLog(name: string): void {

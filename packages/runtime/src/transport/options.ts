@@ -65,7 +65,7 @@ export interface SocketTransportOptions extends TransportLimits {
   readonly handshakeTimeoutMs?: number;
   /**
    * Connections of one listener that are in their handshake; one more ends the oldest of the host
-   * that has the most.
+   * that has the most. On Linux they are never more than a quarter of what `ulimit -n` allows.
    * @default 256
    */
   readonly halfOpenMax?: number;

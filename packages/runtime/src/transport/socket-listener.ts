@@ -19,6 +19,7 @@ import { RuntimeError } from '../errors.js';
 import { isMissing } from '../storage/files.js';
 import { withPort } from './addresses.js';
 import type { Place } from './addresses.js';
+import { descriptorsMax } from './descriptors.js';
 import { plainOf } from './handles.js';
 import type { ResolvedOptions } from './options.js';
 import { noRefusals } from './refusals.js';
@@ -40,6 +41,8 @@ interface HalfOpen {
 const SOCKET = Object.freeze({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 });
 /** What Node takes by itself. */
 const NODE_BACKLOG = 511;
+/** Of the process's descriptors, what strangers may take: its storage and links need the rest. */
+const HALF_OPEN_PART = 1 / 4;
 
 function nameOf({ remoteAddress, remotePort }: Socket): string | undefined {
   return remoteAddress === undefined ? undefined : `${remoteAddress}:${remotePort ?? 0}`;
@@ -78,6 +81,7 @@ export class SocketListener implements Listener {
   readonly #server: Server;
   /** By their keys, the oldest first. */
   readonly #halfOpen = new Map<string, HalfOpen>();
+  readonly #halfOpenRoom = descriptorsMax() * HALF_OPEN_PART;
   readonly #keys = new WeakMap<Duplex, string>();
   #address = '';
   #open = 0;
@@ -178,7 +182,7 @@ export class SocketListener implements Listener {
       clearTimeout(timer);
       this.#drop(halfOpen);
     });
-    if (this.#halfOpen.size <= this.#options.halfOpenMax) return;
+    if (this.#halfOpen.size <= Math.min(this.#options.halfOpenMax, this.#halfOpenRoom)) return;
     const oldest = oldestOfBusiestHost([...this.#halfOpen.values()]);
     this.#drop(oldest);
     oldest.socket.destroy();

@@ -1,7 +1,7 @@
 /** `ganglion node`, as three people start it on one machine. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { inRoot } from '../bootstrap/paths.mjs';
 import { capabilities } from '../test/capabilities.mjs';
 import { makeFolder } from './command.mjs';
@@ -257,4 +257,20 @@ test.runIf(hasEtcd)('of two on etcd, one goes on', LONG, async () => {
   b.child.kill('SIGINT');
   const { status, stdout } = await b.ended;
   expect([status, stdout.includes('it takes')]).toEqual([0, false]);
+});
+
+test.each([
+  ['while it waits for its seeds', '--join', 'has answered', 143, ''],
+  ['in order as a member', '--found', 'ready', 0, 'has left the cluster'],
+])('the first process of a container ends at a kill %s', async (_, flag, seen, status, said) => {
+  place = makeFolder();
+  const [own, nobody] = await freeAddresses(2);
+  // A real one would need a namespace; only the status tells that this one has listened.
+  vi.stubEnv('NODE_OPTIONS',
+    `--import data:text/javascript,Object.defineProperty(process,'pid',{value:1})`);
+  const node = launch('a', own, flag, ...flag === '--join' ? [nobody] : []);
+  vi.unstubAllEnvs();
+  await node.waitForOutput('stdout', seen);
+  node.child.kill('SIGTERM');
+  expect(await node.ended).toMatchObject({ status, stdout: expect.stringContaining(said) });
 });

@@ -1,13 +1,14 @@
 #!/usr/bin/env node
 import { nodeRuntime } from '@ganglion/runtime';
 
-import { signalled } from './interrupts.js';
+import { heedSignalsAsFirstProcess, signalled } from './interrupts.js';
 import { main } from './main.js';
 import { runCommand } from './train-command.js';
 
 /** Who sends a signal wants an end, also if the reader of the output has stalled. */
 const FLUSH_MS = 2_000;
 
+heedSignalsAsFirstProcess();
 await runCommand('ganglion', (terminal) => main(process.argv.slice(2), terminal));
 const flush = Promise.all([process.stdout, process.stderr].map((stream) =>
   new Promise((flushed) => void stream.on('error', flushed).write('', flushed))));

@@ -1,3 +1,5 @@
+import { constants } from 'node:os';
+
 import type { Clock } from '@ganglion/runtime/contract';
 
 import { ExitStatus } from './status.js';
@@ -31,4 +33,17 @@ export function interruptListener(clock: Clock, windUp: () => void): (signal?: s
     if (firstMs === undefined) firstMs = clock.monotonicMs();
     else if (clock.monotonicMs() - firstMs >= ECHO_MS) endAtOnce();
   };
+}
+
+/**
+ * The system drops the signals that the first process of a container does not listen to. This has
+ * them end it, with the status that a shell shows for any other process.
+ */
+export function heedSignalsAsFirstProcess(): void {
+  if (process.pid !== 1) return;
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    process.on(name, () => {
+      if (process.listenerCount(name) === 1) process.exit(128 + constants.signals[name]);
+    });
+  }
 }

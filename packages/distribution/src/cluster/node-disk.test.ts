@@ -45,6 +45,24 @@ describe('CLUSTER-C3: what a node remembers', () => {
     await expect(open(storage, 1, 'b')).rejects.toThrow('shop, not of b of shop');
   });
 
+  it('is refused where any value in the file has changed', async () => {
+    const storage = memoryStorage();
+    await (await open(storage)).close();
+    const text = new TextDecoder().decode(await storage.read('cluster/node.json'));
+    const changed = text.replace('"joinedEntry":0', '"joinedEntry":1');
+    await storage.replace('cluster/node.json', new TextEncoder().encode(changed));
+    await expect(open(storage)).rejects.toMatchObject({ code: 'DISTRIBUTION_NODE_CORRUPT' });
+  });
+
+  it('reads the file of a version that wrote no hash', async () => {
+    const storage = memoryStorage();
+    const first = await open(storage);
+    await first.close();
+    const text = JSON.stringify(first.record);
+    await storage.replace('cluster/node.json', new TextEncoder().encode(text));
+    expect((await open(storage)).record).toMatchObject({ disk: first.record.disk, start: 2 });
+  });
+
   it.each(['', 'a letter', '{"id":"a"}'])('is refused where the file holds %j', async (text) => {
     const storage = memoryStorage();
     await storage.replace('cluster/node.json', new TextEncoder().encode(text));

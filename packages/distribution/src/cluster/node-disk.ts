@@ -1,4 +1,5 @@
 /** What a node remembers of itself: its cluster, its disk's name and its starts (CLUSTER-C3). */
+import { createHash } from 'node:crypto';
 import type { Random, Storage } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import type { Check } from '../forms.js';
@@ -117,7 +118,8 @@ export class NodeDisk {
   /** Resolves when the change is on stable storage; only then `record` has it. */
   async write(change: Partial<NodeRecord>): Promise<void> {
     const record = { ...this.#record, ...change };
-    await this.#storage.replace(FILE, new TextEncoder().encode(JSON.stringify(record)));
+    const text = JSON.stringify({ ...record, sha256: hashOf(record) });
+    await this.#storage.replace(FILE, new TextEncoder().encode(text));
     this.#record = record;
   }
 
@@ -126,11 +128,19 @@ export class NodeDisk {
   }
 }
 
+function hashOf(record: object): string {
+  return createHash('sha256').update(JSON.stringify(record)).digest('hex');
+}
+
 function readRecord(bytes: Uint8Array | undefined, place: string): NodeRecord | undefined {
   if (bytes === undefined) return undefined;
   try {
-    const record: unknown = JSON.parse(new TextDecoder().decode(bytes));
-    if (isRecord(record)) return record as NodeRecord;
+    const file: unknown = JSON.parse(new TextDecoder().decode(bytes));
+    if (isRecord(file)) {
+      const { sha256, ...record } = file as NodeRecord & { readonly sha256?: unknown };
+      // Earlier versions wrote none.
+      if (sha256 === undefined || sha256 === hashOf(record)) return record;
+    }
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }

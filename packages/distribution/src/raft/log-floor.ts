@@ -54,7 +54,8 @@ export class LogFloor {
     if (end.generation > generation || found >= records) return;
     throw new DistributionError('DISTRIBUTION_LOG_CORRUPT',
       `${name}/log-${generation} has ${found} of the ${records} records that were synced, so ` +
-      'this member would forget what it promised: restore it, or join with an empty storage');
+      'this member would forget what it promised: restore it, or join with an empty storage and ' +
+      'a new id');
   }
 
   /** To the end of the log, one raise after the other. @throws RuntimeError of the storage */

@@ -34,7 +34,7 @@ export function lossBy(message: RaftMessage, node: RaftNode): DistributionError 
   if (!isBeyond(message, node)) return undefined;
   return new DistributionError('DISTRIBUTION_LOG_CORRUPT',
     `the log of ${node.id} ends at entry ${node.log.lastIndex}, and ${message.from} says that it ` +
-    `had ${message.committed}: restore it, or join with an empty storage`);
+    `had ${message.committed}: restore it, or join with an empty storage and a new id`);
 }
 
 /** A leader names as committed only what the follower has acknowledged. */

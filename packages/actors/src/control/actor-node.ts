@@ -10,7 +10,7 @@ import { childDefaults } from '../supervisor-spec.js';
 import { RecentTimes } from './restart-policy.js';
 import { NOBODY, notStarted } from './supervision.js';
 import type {
-  Ending, Node, Parent, PrepareStop, StartOutcome, SupervisedActors,
+  Ending, Node, Parent, StartOutcome, StopWatcher, SupervisedActors,
 } from './supervision.js';
 
 const LOST = 'its worker was lost';
@@ -105,13 +105,13 @@ export class ActorNode implements Node {
     } else if (!stopping) this.parent.childExited(this, ending);
   }
 
-  stop(prepare?: PrepareStop): Promise<void> {
+  stop(watcher?: StopWatcher): Promise<void> {
     if (this.#state !== 'starting' && this.#state !== 'running') return Promise.resolve();
     if (this.stopping) return this.#stopped;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#stopped = promise;
     this.#onStop = resolve;
-    const prepared = prepare?.(this);
+    const prepared = watcher?.prepare(this);
     if (prepared === undefined) this.#shutDown();
     else void prepared.then(() => this.#onStop === resolve && this.#shutDown());
     return promise;

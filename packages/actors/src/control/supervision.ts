@@ -75,8 +75,13 @@ export interface Ending {
   readonly event?: number | undefined;
 }
 
-/** Called for actors that stop in order, when their turn has come. Each waits for its promise. */
-export type PrepareStop = (actor: Pick<Node, 'path' | 'id'>) => Promise<void> | undefined;
+/** Follows the stop of a tree. */
+export interface StopWatcher {
+  /** The turn of an actor that stops in order has come. It waits for the promise. */
+  prepare(actor: Node): Promise<void> | undefined;
+  /** A child is down before its turn, and is not started again. */
+  down(child: Node): void;
+}
 
 /** How a start ended. `stopped`: somebody stopped it meanwhile. */
 export type StartOutcome =
@@ -98,8 +103,8 @@ export interface Node {
   restarts: number;
   /** Its state is `down`. Never rejects. */
   start(): Promise<StartOutcome>;
-  /** Resolves when it is down. @param prepare is of no use to one that is stopping already */
-  stop(prepare?: PrepareStop): Promise<void>;
+  /** Resolves when it is down. @param watcher is of no use to one that is stopping already */
+  stop(watcher?: StopWatcher): Promise<void>;
   /** The same at once, for everybody below it as well. */
   kill(): Promise<void>;
   /**

@@ -12,7 +12,7 @@ import { LoneRestarts } from './lone-restarts.js';
 import { callsForRestart, decideRestart, RecentTimes } from './restart-policy.js';
 import { NOBODY, notStarted } from './supervision.js';
 import type {
-  Ending, Node, Parent, PrepareStop, StartOutcome, SupervisedActors,
+  Ending, Node, Parent, StartOutcome, StopWatcher, SupervisedActors,
 } from './supervision.js';
 
 /** A restart of several children. */
@@ -57,6 +57,8 @@ export class SupervisorNode implements Node, Parent {
   #era = 0;
   /** True if its parent, and not it alone, wants it down. */
   #stopAsked = false;
+  /** Of the stop under way. */
+  #watcher: StopWatcher | undefined;
 
   constructor(
     actors: SupervisedActors,
@@ -109,9 +111,9 @@ export class SupervisorNode implements Node, Parent {
     });
   }
 
-  stop(prepare?: PrepareStop): Promise<void> {
+  stop(watcher?: StopWatcher): Promise<void> {
     this.#stopAsked = true;
-    return this.#halt(prepare);
+    return this.#halt(watcher);
   }
 
   kill(): Promise<void> {
@@ -129,6 +131,7 @@ export class SupervisorNode implements Node, Parent {
   }
 
   childExited(child: Node, ending: Ending): void {
+    if (this.#state === 'stopping') this.#watcher?.down(child);
     if (this.#state !== 'running' && this.#state !== 'starting') return;
     if (this.#group?.phase === 'stopping' && this.#group.members.has(child)) return;
     if (!callsForRestart(child.plan.restart, ending.reason)) {
@@ -339,13 +342,13 @@ export class SupervisorNode implements Node, Parent {
     this.release();
   }
 
-  #halt(prepare?: PrepareStop): Promise<void> {
+  #halt(watcher?: StopWatcher): Promise<void> {
     if (this.#state === 'down') return Promise.resolve();
-    if (this.#state !== 'stopping') this.#stopped = this.#stopChildren(prepare);
+    if (this.#state !== 'stopping') this.#stopped = this.#stopChildren(watcher);
     return this.#stopped;
   }
 
-  async #stopChildren(prepare: PrepareStop | undefined): Promise<void> {
+  async #stopChildren(watcher: StopWatcher | undefined): Promise<void> {
     this.#era += 1;
     this.#setState('stopping');
     this.#lone.cancelAll();
@@ -354,9 +357,11 @@ export class SupervisorNode implements Node, Parent {
     const { path } = this.#current ?? this;
     this.#current = undefined;
     const children = [...this.#children.values()];
+    this.#watcher = watcher;
+    for (const child of children) if (child.state === 'down') watcher?.down(child);
     if (this.spec.strategy === 'simpleOneForOne')
       await Promise.all(children.map((child) => child.stop()));
-    else for (const child of children.toReversed()) await child.stop(prepare);
+    else for (const child of children.toReversed()) await child.stop(watcher);
     const added = children.filter((child) => !this.#listed.includes(child));
     const ids = added.flatMap((child) => this.forget(child));
     if (ids.length > 0) await this.#actors.ended(ids);

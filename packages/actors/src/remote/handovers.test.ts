@@ -5,9 +5,11 @@ import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import type { SupervisorSpec } from '../contract/supervision.js';
 import { Control } from '../control/control.js';
+import { Workers } from '../control/workers.js';
 import { pass, settled } from '../fixtures/stepping.js';
-import { reply, u32 } from '../kinds.js';
-import { child, supervisor } from '../supervisor-spec.js';
+import { ref, reply, u32 } from '../kinds.js';
+import { SystemBlock } from '../layouts.js';
+import { child, exponential, supervisor } from '../supervisor-spec.js';
 import { SteppedControl } from '../testing/stepped-control.js';
 import { SteppedSeat } from '../testing/stepped-seats.js';
 import type { SteppedSystem } from '../testing/stepped.js';
@@ -51,9 +53,15 @@ export const Smith = actor(import.meta.url, 'Smith', {
 
 export const Idler = actor(import.meta.url, 'Idler', {
   init: () => undefined,
-  messages: {},
-  receive: {},
+  messages: { meet: { smith: ref() } },
+  receive: { meet: () => undefined },
   terminate: async () => void await world.idle(),
+});
+
+export const Anvil = actor(import.meta.url, 'Anvil', {
+  state: {},
+  messages: { where: reply(u32) },
+  receive: { where: (self, message) => message.reply(self.ref.id.node) },
 });
 
 const forge = supervisor({ children: [child('first', Smith), child('second', Smith)] });
@@ -64,8 +72,8 @@ const KINDS: Readonly<Record<string, SmithOf>> = {
 };
 
 /** Node a has the smith; b is next in line, and c asks. @param older a tree of a's own */
-async function scene(smithOf: SmithOf, older?: SupervisorSpec) {
-  const nodes = steppedCluster(['a', 'b', 'c'], { behaviours: [Smith, Idler], workers: 1 });
+async function scene(smithOf: SmithOf, older?: SupervisorSpec, ids = 'abc') {
+  const nodes = steppedCluster([...ids], { behaviours: [Smith, Idler], workers: 1 });
   const a = nodes.system('a');
   world = worldOf(a);
   if (older !== undefined) await settled(nodes, a.supervise('Older', older));
@@ -83,6 +91,8 @@ async function scene(smithOf: SmithOf, older?: SupervisorSpec) {
 
 /** A stepped system has no `stop`; its control thread does. */
 function stop(system: SteppedSystem): void {
+  const { words, plan } = system.memory.region;
+  Atomics.store(words, plan.sections.system.word + SystemBlock.word.stopping, 1);
   const leave = vi.spyOn(SteppedControl.prototype, 'leave');
   leave.mockImplementation(async function post(this: SteppedControl) {
     this.post({ kind: 'stop' });
@@ -188,6 +198,30 @@ describe.each(Object.keys(KINDS))('a %s', (kind) => {
     expect([answers, outcomes]).toEqual([[1], [1, 2]]);
   });
 
+  test('is passed on at once by the next in line if that stops too', async () => {
+    const { nodes, a, ask, outcomes } = await scene(KINDS[kind]);
+    const b = nodes.system('b');
+    await settled(nodes, b.supervise('Other', supervisor({ children: [child('slow', Idler)] })));
+    stop(b);
+    stop(a);
+    await pass(nodes, 50);
+    ask(0);
+    await pass(nodes, 50);
+    expect(outcomes).toEqual([3]);
+  });
+
+  test.each([false, true])('WHEREABOUTS-6: a new reference waits; beside one: %s', async (has) => {
+    const { nodes, a, smith } = await scene(KINDS[kind], undefined, 'abcd');
+    if (has) nodes.system('c').spawnOn('d', Idler).tell.meet({ smith });
+    await nodes.settle();
+    world.last = () => world.timers.sleep(300);
+    void a.leave();
+    await pass(nodes, kind === 'tree' ? 400 : 100, 10);
+    const outcome = KINDS[kind](nodes.system('d')).ask.job({ number: 0 }).catch(String);
+    await pass(nodes, 300, 10);
+    expect(await outcome).toBe(2);
+  });
+
   test('that no other node refers to ends without delay', async () => {
     const nodes = steppedCluster(['a', 'b'], { behaviours: [Smith], workers: 1 });
     const a = nodes.system('a');
@@ -260,4 +294,84 @@ test('a stop goes on whose singleton is on a worker that is stuck', async () => 
     await a.time.run(10);
   }
   expect(close).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ['many idle children', 200, false, 400],
+  ['children that are never idle', 8, true, 1_400],
+])('HANDOVER-3: the waits for %s do not add up', async (_, count, isBusy, limitMs) => {
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Smith], workers: 1 });
+  const a = nodes.system('a');
+  world = worldOf(a);
+  const large = supervisor({ children: upTo(count).map((at) => child(`c${at}`, Smith)) });
+  const smithsOf = async (system: SteppedSystem): Promise<ActorRef<typeof Smith>[]> => {
+    const tree = system.singleton('Large', large);
+    const smiths = upTo(count).map((at) => tree.ref(`c${at}`));
+    await pass(nodes, 50);
+    return smiths;
+  };
+  for (const own of await smithsOf(a)) if (isBusy) own.tell.spin();
+  const smiths = await smithsOf(nodes.system('b'));
+  void a.leave();
+  const nodesOfJobs: unknown[] = [];
+  for (let ms = 0; ms < limitMs; ms += 10) {
+    for (const at of [0, count - 1])
+      void smiths[at].ask.job({ number: at }).catch(String).then((node) => nodesOfJobs.push(node));
+    await pass(nodes, 10, 5);
+  }
+  expect([nodesOfJobs.length, new Set(nodesOfJobs)]).toEqual([limitMs / 5, new Set([1, 2])]);
+});
+
+test('HANDOVER-3: children that join a wait do what they were sent', async () => {
+  const { nodes, a, ask, outcomes } = await scene(KINDS['tree']);
+  const second = nodes.system('c').singleton('Forge', forge).ref('second');
+  world.jobMs = 100;
+  for (const number of upTo(4)) void second.ask.job({ number });
+  for (const number of upTo(9)) ask(number);
+  await nodes.settle();
+  void a.leave();
+  await pass(nodes, 300, 10);
+  ask(9);
+  await pass(nodes, 900, 10);
+  expect(outcomes).toEqual([...Array(9).fill(1), 2]);
+});
+
+test.each(['before', 'in'])('HANDOVER-1: mail waits for a child that fails %s it', async (when) => {
+  const spec = supervisor({
+    backoff: exponential({ fromMs: 1_000, toMs: 1_000 }),
+    children: [child('first', Smith), child('slow', Idler)],
+  });
+  const { nodes, a, own, ask, outcomes } =
+    await scene((system) => system.singleton('Forge', spec).ref('first'));
+  a.exit(own, 'killed'); // the first restart has no back-off
+  await pass(nodes, 10);
+  const steps = [() => a.exit(own, 'killed'), () => void a.leave()];
+  for (const step of when === 'before' ? steps : steps.toReversed()) {
+    step();
+    await pass(nodes, 50, 10);
+  }
+  ask(0);
+  await pass(nodes, 4_100, 10);
+  expect(outcomes).toEqual([2]);
+});
+
+test('a singleton with shared state answers until the last terminate has ended', async () => {
+  const nodes = steppedCluster(['a', 'b'], { behaviours: [Anvil], workers: 1 });
+  const a = nodes.system('a');
+  const terminates = vi.spyOn(Workers.prototype, 'stop').mockImplementation(async (then) => {
+    await a.time.timers.sleep(1_000);
+    await then();
+    await a.time.timers.sleep(1_000);
+  });
+  onTestFinished(() => terminates.mockRestore());
+  await settled(nodes, a.singleton('anvil', Anvil).ask.where());
+  const anvil = nodes.system('b').singleton('anvil', Anvil);
+  await nodes.settle();
+  stop(a);
+  const answers = [];
+  for (const ms of [900, 200]) {
+    await pass(nodes, ms, 10);
+    answers.push(await settled(nodes, anvil.ask.where()));
+  }
+  expect(answers).toEqual([1, 2]);
 });

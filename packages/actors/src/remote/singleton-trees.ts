@@ -12,12 +12,13 @@
  */
 import type { Lease } from '@ganglion/distribution/contract';
 import type { SystemEvent } from '../contract/system.js';
-import type { SupervisorNode } from '../control/supervisor-node.js';
+import type { Node, StopWatcher } from '../control/supervision.js';
+import { SupervisorNode } from '../control/supervisor-node.js';
 import type { SupervisorPlan } from '../protocol.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { LEASE_LOST } from '../worker/fence.js';
-import type { Handovers } from './handovers.js';
+import type { Handovers, Named } from './handovers.js';
 import type { Leases } from './leases.js';
 import { clusterKey } from './request.js';
 import { Restarts } from './restarts.js';
@@ -40,6 +41,15 @@ export interface SingletonTreeParts {
   readonly emit: (event: SystemEvent) => void;
   /** These end because the node leaves; their workers may not have returned their mail yet. */
   readonly onLeft: (actors: readonly IdWords[]) => void;
+}
+
+function named({ path, id }: Node): Named {
+  return { name: clusterKey('child', path), actor: id };
+}
+
+function actorsOf(node: Node): readonly Named[] {
+  if (!(node instanceof SupervisorNode)) return [named(node)];
+  return [...node.children.values()].flatMap(actorsOf);
 }
 
 /** A tree that this node is ready to run. */
@@ -75,15 +85,24 @@ export class SingletonTree implements Tenant {
 
   async end(): Promise<void> {
     const tree = this.#tree;
-    const { handovers } = this.#parts;
-    await tree?.stop(({ path, id }) => handovers.prepare(clusterKey('child', path), id));
+    await tree?.stop(this.#handOver(tree));
     this.#tree = undefined;
     this.#parts.onLeft(tree?.release() ?? []);
   }
 
+  #handOver(tree: SupervisorNode): StopWatcher {
+    const { handovers } = this.#parts;
+    const prepare = handovers.begin(() => actorsOf(tree));
+    return {
+      prepare: (actor) => prepare(named(actor)),
+      down: (child) => actorsOf(child).forEach((actor) => handovers.abandon(actor)),
+    };
+  }
+
   async #run(lease: Lease): Promise<void> {
     const { thread, plant, emit } = this.#parts;
-    if (!lease.isHeld() || thread.stopping) return;
+    if (!lease.isHeld()) return;
+    if (thread.stopping) return this.tenancy.release();
     const tree = plant(this.#name, this.#plan, lease.epoch, () => this.#ended(tree));
     this.#tree = tree;
     const outcome = await tree.start();
@@ -95,7 +114,7 @@ export class SingletonTree implements Tenant {
   /** See SINGLETON-TREE-2. */
   #ended(tree: SupervisorNode): void {
     const { thread } = this.#parts;
-    if (this.#tree !== tree || thread.stopping) return;
+    if (this.#tree !== tree) return;
     this.#tree = undefined;
     const delayMs = this.#restarts.delayMs(thread.clock.monotonicMs());
     this.tenancy.release();

@@ -76,7 +76,7 @@ export class Singleton implements Tenant {
     const ended = new Promise<void>((resolve) => {
       this.#onEnd = resolve;
     });
-    await this.#parts.handovers.prepare(this.#key, own);
+    await this.#parts.handovers.begin()({ name: this.#key, actor: own });
     const timer = timers.after(childDefaults.shutdownMs, () => this.#kill());
     mail.notices.signal(own.low, own.high, Signal.shutdown);
     await ended;
@@ -86,7 +86,8 @@ export class Singleton implements Tenant {
 
   #start(lease: Lease): void {
     const { thread, place, whereabouts, emit } = this.#parts;
-    if (this.#held !== lease || !lease.isHeld() || thread.stopping) return;
+    if (this.#held !== lease || !lease.isHeld()) return;
+    if (thread.stopping) return this.tenancy.release();
     const { epoch } = lease;
     const where = { placement: place(), restartType: 0, parent: 0, epoch };
     try {

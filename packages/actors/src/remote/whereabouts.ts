@@ -10,6 +10,7 @@
  * WHEREABOUTS-4: one that goes to another node follows the name there too.
  * WHEREABOUTS-5: nobody hears of the end of an actor that no stand-in is for (STAND-IN-5). So its
  *   node is asked whether it still has the name, before anything is made of that.
+ * WHEREABOUTS-6: no reference that is new finds an actor that is being handed over.
  */
 import { idKey } from '../actor-id.js';
 import { Signal } from '../phases.js';
@@ -47,6 +48,7 @@ interface Own {
   readonly number: number;
   /** Undefined for who cares for its end otherwise. */
   readonly onEnd: (() => void) | undefined;
+  isMoving: boolean;
 }
 
 /** The last actor of a name, as its node told it. */
@@ -57,6 +59,7 @@ interface Location {
   readonly actor: IdWords;
   /** Undefined for one that differs here. */
   readonly behaviour: number | undefined;
+  /** Or it is about to. */
   hasEnded: boolean;
 }
 
@@ -91,7 +94,7 @@ export class Whereabouts {
   announce(name: string, actor: IdWords, epoch: number, onEnd?: () => void): void {
     this.withdraw(name);
     this.#number += 1;
-    const own = { name, actor, epoch, number: this.#number, onEnd };
+    const own = { name, actor, epoch, number: this.#number, onEnd, isMoving: false };
     this.#own.set(name, own);
     const key = idKey(actor.low, actor.high);
     this.#names.set(key, (this.#names.get(key) ?? new Set()).add(name));
@@ -138,10 +141,13 @@ export class Whereabouts {
     return [...this.#followers.get(name) ?? []].filter((peer) => peer !== this.#parts.self);
   }
 
-  /** Has those keep their mail (HANDOVER-1). @returns who they are */
+  /** Has those keep their mail (HANDOVER-1). @returns who they are; nobody the second time */
   tellMoving(name: string): readonly Peer[] {
+    const own = this.#own.get(name);
+    if (own === undefined || own.isMoving) return [];
+    own.isMoving = true;
     const others = this.othersFollowing(name);
-    const epoch = epochFields(this.#own.get(name)?.epoch ?? 0);
+    const epoch = epochFields(own.epoch);
     for (const peer of others) peer.send(FrameKind.moving, { ...epoch, payload: encodeUtf8(name) });
     return others;
   }
@@ -217,7 +223,7 @@ export class Whereabouts {
       const followers = this.#followers.get(name) ?? new Set<Peer>();
       this.#followers.set(name, followers.add(peer));
     }
-    if (own !== undefined) this.#tell(peer, own);
+    if (own !== undefined && (!own.isMoving || peer === this.#parts.self)) this.#tell(peer, own);
   }
 
   /** A node has the actor of a name, or has it no more. */
@@ -255,8 +261,10 @@ export class Whereabouts {
   /** The actor of a name wants no more mail, unless a later holder is known already. */
   moving(peer: Peer, frame: Frame): void {
     const followed = this.#followed.get(decodeUtf8(frame.payload));
-    if (followed?.latest?.epoch === epochIn(frame))
+    if (followed?.latest?.epoch === epochIn(frame)) {
+      followed.latest.hasEnded = true;
       for (const standIn of followed.standIns) standIn.isMoving = standIn.actor !== undefined;
+    }
     peer.send(FrameKind.kept, frame);
   }
 

@@ -15,6 +15,7 @@ import { SteppedSeat } from '../testing/stepped-seats.js';
 import type { SteppedSystem } from '../testing/stepped.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import { Exchange } from './exchange.js';
+import { Handovers } from './handovers.js';
 
 /** Of the test that runs. */
 let world: {
@@ -327,13 +328,62 @@ test('HANDOVER-3: children that join a wait do what they were sent', async () =>
   const second = nodes.system('c').singleton('Forge', forge).ref('second');
   world.jobMs = 100;
   for (const number of upTo(4)) void second.ask.job({ number });
-  for (const number of upTo(9)) ask(number);
+  for (const number of upTo(16)) ask(number);
   await nodes.settle();
   void a.leave();
   await pass(nodes, 300, 10);
-  ask(9);
-  await pass(nodes, 900, 10);
-  expect(outcomes).toEqual([...Array(9).fill(1), 2]);
+  ask(16);
+  await pass(nodes, 1_500, 10);
+  expect(outcomes).toEqual([...Array(16).fill(1), 2]);
+});
+
+test.each([
+  ['both children', 'c', 1_000], ['one that joins a wait', 'b', 1_400],
+])('HANDOVER-3: a silent node that refers to %s is waited for once', async (_, id, waitMs) => {
+  const { nodes, a } = await scene(KINDS['tree']);
+  const second = nodes.system(id).singleton('Forge', forge).ref('second');
+  world.jobMs = 400;
+  if (id === 'b') void second.ask.job({ number: 0 });
+  await nodes.settle();
+  const startMs = a.time.clock.monotonicMs();
+  const endsMs: number[] = [];
+  world.last = async () => void endsMs.push(a.time.clock.monotonicMs() - startMs);
+  const { kept } = Handovers.prototype;
+  const silence = vi.spyOn(Handovers.prototype, 'kept');
+  silence.mockImplementation(function hear(this: Handovers, peer, frame) {
+    if (peer.id !== 'c') kept.call(this, peer, frame);
+  });
+  onTestFinished(() => silence.mockRestore());
+  void a.leave();
+  await pass(nodes, 3_000, 10);
+  expect(endsMs).toEqual([expect.closeTo(waitMs, -2), expect.closeTo(waitMs, -2)]);
+});
+
+test('WHEREABOUTS-6: a new reference of its own node finds it all the same', async () => {
+  const { nodes, a } = await scene(KINDS['tree']);
+  const secondOn = (id: string) => nodes.system(id).singleton('Forge', forge).ref('second');
+  world.jobMs = 200;
+  void secondOn('c').ask.job({ number: 0 });
+  await nodes.settle();
+  void a.leave();
+  await pass(nodes, 50, 10);
+  const node = secondOn('a').ask.job({ number: 1 });
+  await pass(nodes, 500, 10);
+  expect(await node).toBe(1);
+});
+
+test('a tree that gives up before its turn in a stop is the next node\'s at once', async () => {
+  const frail = supervisor({ maxRestarts: 0, children: [child('first', Smith)] });
+  const { nodes, a, own, ask, outcomes } =
+    await scene((system) => system.singleton('Forge', frail).ref('first'));
+  await settled(nodes, a.supervise('Other', supervisor({ children: [child('slow', Idler)] })));
+  stop(a);
+  await pass(nodes, 20);
+  a.exit(own, 'killed');
+  await pass(nodes, 20);
+  ask(0);
+  await pass(nodes, 20);
+  expect(outcomes).toEqual([2]);
 });
 
 test.each(['before', 'in'])('HANDOVER-1: mail waits for a child that fails %s it', async (when) => {

@@ -10,7 +10,7 @@
  * WHEREABOUTS-4: one that goes to another node follows the name there too.
  * WHEREABOUTS-5: nobody hears of the end of an actor that no stand-in is for (STAND-IN-5). So its
  *   node is asked whether it still has the name, before anything is made of that.
- * WHEREABOUTS-6: no reference that is new finds an actor that is being handed over.
+ * WHEREABOUTS-6: no new reference of another node finds an actor that is being handed over.
  */
 import { idKey } from '../actor-id.js';
 import { Signal } from '../phases.js';

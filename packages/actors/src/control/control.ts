@@ -391,7 +391,7 @@ export class Control implements SupervisedActors {
     this.#finalEnds.look();
     await this.#requests.stop();
     this.#watchdog.stop();
-    await this.#workers.stop(() => this.#exchange?.windDown());
+    await this.#workers.stop(() => this.#exchange?.refuseMail());
     await this.#exchange?.close();
     this.#running = false;
     this.#thread.mail.notices.wake(CONTROL_THREAD);

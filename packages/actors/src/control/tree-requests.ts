@@ -90,7 +90,7 @@ export class TreeRequests {
       await tree.stop();
       tree.release();
     }
-    await this.#clusterWide()?.handOverSingletons('isolate');
+    await this.#clusterWide()?.handOverSingletons();
     this.flush();
   }
 

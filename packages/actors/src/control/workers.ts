@@ -131,10 +131,10 @@ export class Workers {
     this.#successionLimit?.cancel();
   }
 
-  /** Stops all of them. @param onTerminated is awaited between the ends of actors and of threads */
-  async stop(onTerminated: () => Promise<void> | undefined): Promise<void> {
+  /** Stops all of them. @param onTerminated is called between the ends of actors and of threads */
+  async stop(onTerminated: () => void): Promise<void> {
     for (const kind of ['end', 'stop'] as const) {
-      if (kind === 'stop') await onTerminated();
+      if (kind === 'stop') onTerminated();
       await Promise.all(
         this.#threads.map((thread, worker) => thread && this.#stopWorker(thread, worker, { kind })),
       );

@@ -51,8 +51,8 @@ export class ClusterActors {
     return this.#isStopping;
   }
 
-  /** A thread here wants a reference to one. @param stateBytes of its state, if that is shared */
-  want(standIn: StandIn, request: ActorRequest, stateBytes?: number): void {
+  /** A thread here wants a reference to one. */
+  want(standIn: StandIn, request: ActorRequest, stateBytes: number): void {
     if (request.follows === undefined) this.routes.want(standIn, request);
     else this.once.want(standIn, request.follows, request, stateBytes);
   }

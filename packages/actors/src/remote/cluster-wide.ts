@@ -38,8 +38,6 @@ export class ClusterWide {
   readonly #names: ClusterNames;
   /** Of the singletons and trees that this node is ready to run, by key. */
   readonly #tenancies = new Map<string, Tenancy>();
-  /** The keys of the singletons among them that have shared state. */
-  readonly #shared = new Set<string>();
   readonly #pace: Pace;
   #isLeaving = false;
   /** What has ended for the last call of `leave`. */
@@ -57,12 +55,11 @@ export class ClusterWide {
   }
 
   /** A thread here wants a reference to one. The first image of a singleton's name counts. */
-  want(standIn: StandIn, key: string, request: ActorRequest, stateBytes?: number): void {
+  want(standIn: StandIn, key: string, request: ActorRequest, stateBytes: number): void {
     const { behaviour } = standIn;
     this.#whereabouts.follow(key, standIn);
     if (!request.isSingleton || this.#tenancies.has(key)) return;
-    const image = { behaviour, stateBytes: stateBytes ?? 0, bytes: request.bytes };
-    if (stateBytes !== undefined) this.#shared.add(key);
+    const image = { behaviour, stateBytes, bytes: request.bytes };
     this.#keep(key, new Singleton(this.#parts, key, image).tenancy);
   }
 
@@ -151,14 +148,9 @@ export class ClusterWide {
     await this.#tenancies.get(clusterKey('tree', name))?.leave();
   }
 
-  /**
-   * In a stop. One that no other node refers to ends with the other actors.
-   * @param state those with an isolate's go after all trees; those with shared state answer until
-   *   the last `terminate` has ended, as other such actors do
-   */
-  async handOverSingletons(state: 'isolate' | 'shared'): Promise<void> {
+  /** In a stop, after all trees. One that no other node refers to ends with the other actors. */
+  async handOverSingletons(): Promise<void> {
     const moving = new Set(this.#tenancies.entries()
-      .filter(([key]) => this.#shared.has(key) === (state === 'shared'))
       .filter(([key]) => this.#whereabouts.othersFollowing(key).length > 0)
       .map(([, tenancy]) => tenancy));
     for (const tenancy of moving) void tenancy.leave().then(() => moving.delete(tenancy));

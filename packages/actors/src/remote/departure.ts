@@ -16,7 +16,10 @@ import type { Peers } from './peers.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 import type { Reception } from './reception.js';
 import type { StandIns } from './stand-ins.js';
+import { until } from './until.js';
 
+/** For leases to go back while no other node answers; an etcd needs none. */
+const ALONE_MS = 1_000;
 const ASK_THREAD = MessageSlot.plain.askThread - MessageSlot.offset.inline / 4;
 
 export interface DepartureParts {
@@ -60,12 +63,23 @@ export class Departure {
 
   /** After the workers have ended. */
   async stop(): Promise<void> {
-    const { thread, peers, clusterActors } = this.#parts;
-    await clusterActors.close();
+    const { thread, peers } = this.#parts;
+    await this.#giveLeasesBack();
     await drainReturns(thread, peers, () => {
       this.#refuseStuck();
       return this.#hasMail();
     }, () => this.isOut);
+  }
+
+  /** The last node of a cluster that stops has no majority, and nobody who waits for them. */
+  async #giveLeasesBack(): Promise<void> {
+    const { thread, peers, clusterActors } = this.#parts;
+    const aloneMs = thread.clock.monotonicMs() + ALONE_MS;
+    let isOver = false;
+    const closed = clusterActors.close().finally(() => (isOver = true));
+    const isAlone = (): boolean => thread.clock.monotonicMs() >= aloneMs &&
+      peers.all.every((peer) => peer === peers.self || peer.state !== 'alive');
+    await Promise.race([closed, until(thread, Infinity, () => isOver || isAlone())]);
   }
 
   /** True while some waits here that is to be sent or returned to another node. */

@@ -265,9 +265,8 @@ export class Exchange {
     return this.#departure.leave();
   }
 
-  /** Before the workers end. What they would not handle any more goes back from then (DRAIN-3). */
-  async windDown(): Promise<void> {
-    await this.clusterActors.once.handOverSingletons('shared');
+  /** Before the workers end: what they would not handle any more goes back (DRAIN-3). */
+  refuseMail(): void {
     this.#incoming.close();
   }
 

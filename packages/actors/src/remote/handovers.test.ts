@@ -5,7 +5,6 @@ import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import type { SupervisorSpec } from '../contract/supervision.js';
 import { Control } from '../control/control.js';
-import { Workers } from '../control/workers.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { ref, reply, u32 } from '../kinds.js';
 import { SystemBlock } from '../layouts.js';
@@ -16,6 +15,7 @@ import type { SteppedSystem } from '../testing/stepped.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import { Exchange } from './exchange.js';
 import { Handovers } from './handovers.js';
+import { Leases } from './leases.js';
 
 /** Of the test that runs. */
 let world: {
@@ -57,12 +57,6 @@ export const Idler = actor(import.meta.url, 'Idler', {
   messages: { meet: { smith: ref() } },
   receive: { meet: () => undefined },
   terminate: async () => void await world.idle(),
-});
-
-export const Anvil = actor(import.meta.url, 'Anvil', {
-  state: {},
-  messages: { where: reply(u32) },
-  receive: { where: (self, message) => message.reply(self.ref.id.node) },
 });
 
 const forge = supervisor({ children: [child('first', Smith), child('second', Smith)] });
@@ -298,8 +292,8 @@ test('a stop goes on whose singleton is on a worker that is stuck', async () => 
 });
 
 test.each([
-  ['many idle children', 200, false, 400],
-  ['children that are never idle', 8, true, 1_400],
+  ['many idle children', 200, false, 100],
+  ['children that are never idle', 8, true, 3_000],
 ])('HANDOVER-3: the waits for %s do not add up', async (_, count, isBusy, limitMs) => {
   const nodes = steppedCluster(['a', 'b'], { behaviours: [Smith], workers: 1 });
   const a = nodes.system('a');
@@ -315,48 +309,12 @@ test.each([
   const smiths = await smithsOf(nodes.system('b'));
   void a.leave();
   const nodesOfJobs: unknown[] = [];
-  for (let ms = 0; ms < limitMs; ms += 10) {
+  for (let ms = 0; ms < limitMs; ms += 20) {
     for (const at of [0, count - 1])
       void smiths[at].ask.job({ number: at }).catch(String).then((node) => nodesOfJobs.push(node));
-    await pass(nodes, 10, 5);
+    await pass(nodes, 20, 5);
   }
-  expect([nodesOfJobs.length, new Set(nodesOfJobs)]).toEqual([limitMs / 5, new Set([1, 2])]);
-});
-
-test('HANDOVER-3: children that join a wait do what they were sent', async () => {
-  const { nodes, a, ask, outcomes } = await scene(KINDS['tree']);
-  const second = nodes.system('c').singleton('Forge', forge).ref('second');
-  world.jobMs = 100;
-  for (const number of upTo(4)) void second.ask.job({ number });
-  for (const number of upTo(16)) ask(number);
-  await nodes.settle();
-  void a.leave();
-  await pass(nodes, 300, 10);
-  ask(16);
-  await pass(nodes, 1_500, 10);
-  expect(outcomes).toEqual([...Array(16).fill(1), 2]);
-});
-
-test.each([
-  ['both children', 'c', 1_000], ['one that joins a wait', 'b', 1_400],
-])('HANDOVER-3: a silent node that refers to %s is waited for once', async (_, id, waitMs) => {
-  const { nodes, a } = await scene(KINDS['tree']);
-  const second = nodes.system(id).singleton('Forge', forge).ref('second');
-  world.jobMs = 400;
-  if (id === 'b') void second.ask.job({ number: 0 });
-  await nodes.settle();
-  const startMs = a.time.clock.monotonicMs();
-  const endsMs: number[] = [];
-  world.last = async () => void endsMs.push(a.time.clock.monotonicMs() - startMs);
-  const { kept } = Handovers.prototype;
-  const silence = vi.spyOn(Handovers.prototype, 'kept');
-  silence.mockImplementation(function hear(this: Handovers, peer, frame) {
-    if (peer.id !== 'c') kept.call(this, peer, frame);
-  });
-  onTestFinished(() => silence.mockRestore());
-  void a.leave();
-  await pass(nodes, 3_000, 10);
-  expect(endsMs).toEqual([expect.closeTo(waitMs, -2), expect.closeTo(waitMs, -2)]);
+  expect([nodesOfJobs.length, new Set(nodesOfJobs)]).toEqual([limitMs / 10, new Set([1, 2])]);
 });
 
 test('WHEREABOUTS-6: a new reference of its own node finds it all the same', async () => {
@@ -405,23 +363,49 @@ test.each(['before', 'in'])('HANDOVER-1: mail waits for a child that fails %s it
   expect(outcomes).toEqual([2]);
 });
 
-test('a singleton with shared state answers until the last terminate has ended', async () => {
-  const nodes = steppedCluster(['a', 'b'], { behaviours: [Anvil], workers: 1 });
-  const a = nodes.system('a');
-  const terminates = vi.spyOn(Workers.prototype, 'stop').mockImplementation(async (then) => {
-    await a.time.timers.sleep(1_000);
-    await then();
-    await a.time.timers.sleep(1_000);
+test('HANDOVER-3: a node that does not answer is not waited for a second each', async () => {
+  const { nodes, a, ask, outcomes } = await scene((system) => {
+    const children = upTo(8).map((at) => child(`c${at}`, Smith));
+    const tree = system.singleton('Large', supervisor({ children }));
+    return upTo(8).map((at) => tree.ref(`c${at}`))[7];
   });
-  onTestFinished(() => terminates.mockRestore());
-  await settled(nodes, a.singleton('anvil', Anvil).ask.where());
-  const anvil = nodes.system('b').singleton('anvil', Anvil);
+  const silence = vi.spyOn(Handovers.prototype, 'kept').mockReturnValue();
+  onTestFinished(() => silence.mockRestore());
+  void a.leave();
+  await pass(nodes, 20, 10);
+  ask(0);
+  await pass(nodes, 3_000, 10);
+  expect(outcomes).toEqual([2]);
+});
+
+test('HANDOVER-2: a child does what the terminate of a later one has sent', async () => {
+  const { nodes, a, own } = await scene(KINDS['tree']);
+  nodes.system('c').singleton('Forge', forge).ref('second');
   await nodes.settle();
+  world.jobMs = 10;
+  const flushes = [() => upTo(20).forEach((number) => void own.ask.job({ number }))];
+  world.last = async () => flushes.pop()?.();
+  void a.leave();
+  await pass(nodes, 300, 10);
+  expect(world.done).toEqual(upTo(20));
+});
+
+test.each([
+  ['suspect', 1], ['alive', 0],
+] as const)('a stop without a majority, whose other nodes are %s', async (state, closes) => {
+  const { nodes, a } = await scene(KINDS['singleton']);
+  const spies = [
+    vi.spyOn(Leases.prototype, 'close').mockReturnValue(a.time.timers.sleep(10_000)),
+    vi.spyOn(SteppedSeat.prototype, 'close'),
+  ];
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+  nodes.change('b', 'suspect');
+  nodes.change('c', state);
   stop(a);
-  const answers = [];
+  const counts = [];
   for (const ms of [900, 200]) {
     await pass(nodes, ms, 10);
-    answers.push(await settled(nodes, anvil.ask.where()));
+    counts.push(spies[1].mock.calls.length);
   }
-  expect(answers).toEqual([1, 2]);
+  expect(counts).toEqual([0, closes]);
 });

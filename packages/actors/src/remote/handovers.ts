@@ -6,8 +6,8 @@
  *   A child serves until its turn to shut down has come, or until it is down.
  * HANDOVER-2: it handles what was sent before, while that becomes less. Asks wait elsewhere all
  *   that time, so the limits are short; what is left then goes back to its senders.
- * HANDOVER-3: the child that ended first is away until the last has. So when the waits of a tree
- *   add up to SINGLY_MS, its other children join the wait under way, and no further one follows.
+ * HANDOVER-3: the child that ended first is away until the last has. So the waits of a tree have
+ *   the time of one together: the limits of each shrink with what is left of that.
  */
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
@@ -18,11 +18,10 @@ import { until } from './until.js';
 import type { Whereabouts } from './whereabouts.js';
 import { workOf } from './work-of.js';
 
-/** Until the other nodes have answered, and until the actors have less to do than before. */
+/** Until the other nodes have answered, and until the actor has less to do than before. */
 const PATIENCE_MS = 1_000;
-/** For all that they have to do. With the time for answers, less than an ask has by default. */
+/** For all that it has to do. With the time for answers, less than an ask has by default. */
 const DRAIN_MS = 2_000;
-const SINGLY_MS = 250;
 
 export interface HandoversParts {
   readonly thread: ActorThread;
@@ -30,20 +29,13 @@ export interface HandoversParts {
   readonly awaited: () => ReadonlyMap<number, number>;
 }
 
-/** An actor of this node, and the name by which the cluster knows it. */
-export interface Named {
-  readonly name: string;
-  readonly actor: IdWords;
-}
+/** Resolves when the actor of a name may be shut down; undefined if it may now. */
+export type Prepare = (name: string, actor: IdWords) => Promise<void> | undefined;
 
-/** Resolves when an actor may be shut down; undefined if it may now. One at a time. */
-export type Prepare = (next: Named) => Promise<void> | undefined;
-
-/** Actors that move together. */
-interface Party {
-  readonly all: () => Iterable<Named>;
-  /** What is left of SINGLY_MS. */
-  singlyMs: number;
+interface Answers {
+  /** Who has not said yet that it keeps its mail. */
+  readonly senders: Set<Peer>;
+  readonly complete: () => void;
 }
 
 const isAlive = ({ state }: Peer): boolean => state === 'alive';
@@ -52,74 +44,58 @@ const isAlive = ({ state }: Peer): boolean => state === 'alive';
 export class Handovers {
   readonly #parts: HandoversParts;
   readonly #whereabouts: Whereabouts;
-  /** By name: who has not said yet that it keeps its mail. */
-  readonly #senders = new Map<string, Set<Peer>>();
+  readonly #answers = new Map<string, Answers>();
 
   constructor(parts: HandoversParts, whereabouts: Whereabouts) {
     this.#parts = parts;
     this.#whereabouts = whereabouts;
   }
 
-  /** @param all the actors that move together, if there are several */
-  begin(all: Party['all'] = () => []): Prepare {
-    const party = { all, singlyMs: SINGLY_MS };
-    return (next) => (this.#close(next) ? this.#drain([next], party) : undefined);
+  /** For the actors that move together, one after the other. */
+  begin(): Prepare {
+    const { clock } = this.#parts.thread;
+    let share = 1;
+    const wait = async (name: string, actor: IdWords, senders: Set<Peer>): Promise<void> => {
+      const startMs = clock.monotonicMs();
+      await this.#hear(name, senders, share);
+      await this.#drain(actor, share);
+      share -= (clock.monotonicMs() - startMs) / (PATIENCE_MS + DRAIN_MS);
+    };
+    return (name, actor) => {
+      const senders = this.#whereabouts.tellMoving(name);
+      return senders.length === 0 ? undefined : wait(name, actor, new Set(senders));
+    };
   }
 
   /** For an actor that is down, and stays so on this node. */
-  abandon({ name }: Named): void {
+  abandon(name: string): void {
     this.#whereabouts.tellMoving(name);
   }
 
   /** A node keeps its mail for a name. */
   kept(peer: Peer, { payload }: Frame): void {
-    this.#senders.get(decodeUtf8(payload))?.delete(peer);
+    const answers = this.#answers.get(decodeUtf8(payload));
+    answers?.senders.delete(peer);
+    if (answers?.senders.values().some(isAlive) === false) answers.complete();
   }
 
-  /** False if no other node has to hear of it. */
-  #close({ name }: Named): boolean {
-    const senders = this.#whereabouts.tellMoving(name);
-    if (senders.length > 0) this.#senders.set(name, new Set(senders));
-    return senders.length > 0;
+  /** A look's pause for each of a thousand children would take all the time. */
+  async #hear(name: string, senders: Set<Peer>, share: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#answers.set(name, { senders, complete: resolve });
+    const isHeard = (): boolean => !senders.values().some(isAlive);
+    await Promise.race([promise, until(this.#parts.thread, share * PATIENCE_MS, isHeard)]);
+    this.#answers.delete(name);
   }
 
-  async #drain(closed: Named[], party: Party): Promise<void> {
-    const { thread } = this.#parts;
-    const { clock } = thread;
-    let togetherMs = clock.monotonicMs() + party.singlyMs;
+  #drain(actor: IdWords, share: number): Promise<void> {
+    const { thread, awaited } = this.#parts;
     let [least, endMs] = [Infinity, 0];
-    const gather = (): void => {
-      if (clock.monotonicMs() < togetherMs) return;
-      togetherMs = Infinity;
-      for (const other of party.all()) {
-        if (!this.#close(other)) continue;
-        closed.push(other);
-        least = Infinity;
-      }
-    };
-    await until(thread, PATIENCE_MS, () => {
-      gather();
-      return this.#unanswered(closed) === 0;
-    });
-    for (const { name } of closed) this.#senders.delete(name);
-    await until(thread, DRAIN_MS, () => {
-      gather();
-      const nowMs = clock.monotonicMs();
-      const work = this.#unanswered(closed) + this.#workOf(closed);
-      if (work < least) [least, endMs] = [work, nowMs + PATIENCE_MS];
+    return until(thread, share * DRAIN_MS, () => {
+      const nowMs = thread.clock.monotonicMs();
+      const work = workOf(thread, actor, awaited());
+      if (work < least) [least, endMs] = [work, nowMs + share * PATIENCE_MS];
       return work === 0 || nowMs >= endMs;
     });
-    for (const { name } of closed) this.#senders.delete(name);
-    party.singlyMs = togetherMs - clock.monotonicMs();
-  }
-
-  #unanswered(closed: readonly Named[]): number {
-    return closed.filter(({ name }) => this.#senders.get(name)?.values().some(isAlive)).length;
-  }
-
-  #workOf(closed: readonly Named[]): number {
-    const { thread } = this.#parts;
-    const awaited = this.#parts.awaited();
-    return closed.reduce((sum, { actor }) => sum + workOf(thread, actor, awaited), 0);
   }
 }

@@ -58,7 +58,7 @@ export class NewStandIns {
   #wantOfCluster(id: IdWords, request: ActorRequest): StandIn {
     const { self, standIns, shapes, clusterActors } = this.#parts;
     const standIn = standIns.adopt(self, id);
-    clusterActors.want(standIn, request, shapes.of(standIn.behaviour)?.state?.bytes);
+    clusterActors.want(standIn, request, shapes.of(standIn.behaviour)?.state?.bytes ?? 0);
     return standIn;
   }
 }

@@ -12,13 +12,13 @@
  */
 import type { Lease } from '@ganglion/distribution/contract';
 import type { SystemEvent } from '../contract/system.js';
-import type { Node, StopWatcher } from '../control/supervision.js';
+import type { Node } from '../control/supervision.js';
 import { SupervisorNode } from '../control/supervisor-node.js';
 import type { SupervisorPlan } from '../protocol.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { LEASE_LOST } from '../worker/fence.js';
-import type { Handovers, Named } from './handovers.js';
+import type { Handovers } from './handovers.js';
 import type { Leases } from './leases.js';
 import { clusterKey } from './request.js';
 import { Restarts } from './restarts.js';
@@ -43,13 +43,10 @@ export interface SingletonTreeParts {
   readonly onLeft: (actors: readonly IdWords[]) => void;
 }
 
-function named({ path, id }: Node): Named {
-  return { name: clusterKey('child', path), actor: id };
-}
-
-function actorsOf(node: Node): readonly Named[] {
-  if (!(node instanceof SupervisorNode)) return [named(node)];
-  return [...node.children.values()].flatMap(actorsOf);
+/** Those of the actors at and below a node. */
+function keysOf(node: Node): readonly string[] {
+  if (!(node instanceof SupervisorNode)) return [clusterKey('child', node.path)];
+  return [...node.children.values()].flatMap(keysOf);
 }
 
 /** A tree that this node is ready to run. */
@@ -85,18 +82,14 @@ export class SingletonTree implements Tenant {
 
   async end(): Promise<void> {
     const tree = this.#tree;
-    await tree?.stop(this.#handOver(tree));
+    const { handovers } = this.#parts;
+    const prepare = handovers.begin();
+    await tree?.stop({
+      prepare: ({ path, id }) => prepare(clusterKey('child', path), id),
+      down: (child) => keysOf(child).forEach((key) => handovers.abandon(key)),
+    });
     this.#tree = undefined;
     this.#parts.onLeft(tree?.release() ?? []);
-  }
-
-  #handOver(tree: SupervisorNode): StopWatcher {
-    const { handovers } = this.#parts;
-    const prepare = handovers.begin(() => actorsOf(tree));
-    return {
-      prepare: (actor) => prepare(named(actor)),
-      down: (child) => actorsOf(child).forEach((actor) => handovers.abandon(actor)),
-    };
   }
 
   async #run(lease: Lease): Promise<void> {

@@ -76,7 +76,7 @@ export class Singleton implements Tenant {
     const ended = new Promise<void>((resolve) => {
       this.#onEnd = resolve;
     });
-    await this.#parts.handovers.begin()({ name: this.#key, actor: own });
+    await this.#parts.handovers.begin()(this.#key, own);
     const timer = timers.after(childDefaults.shutdownMs, () => this.#kill());
     mail.notices.signal(own.low, own.high, Signal.shutdown);
     await ended;

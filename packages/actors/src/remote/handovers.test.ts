@@ -409,3 +409,48 @@ test.each([
   }
   expect(counts).toEqual([0, closes]);
 });
+
+test.each([
+  ['is never idle', [1_000, 1_667]],
+  ['has much to do', [2_000, 2_667]],
+  ['hears one node of two', [1_000, 1_667]],
+])('HANDOVER-3: when each child that %s ends', async (how, expectedMs) => {
+  const { nodes, a } = await scene(KINDS['tree']);
+  const smithsOn = (id: string): ActorRef<typeof Smith>[] => {
+    const tree = nodes.system(id).singleton('Forge', forge);
+    return [tree.ref('first'), tree.ref('second')];
+  };
+  world.jobMs = 20;
+  for (const smith of ['b', 'c'].flatMap(smithsOn)) {
+    if (how === 'is never idle') smith.tell.spin();
+    if (how === 'has much to do')
+      for (const number of upTo(100)) smith.ask.job({ number }).catch(String);
+  }
+  await nodes.settle();
+  const { kept } = Handovers.prototype;
+  const silence = vi.spyOn(Handovers.prototype, 'kept');
+  silence.mockImplementation(function hear(this: Handovers, peer, frame) {
+    if (peer.id !== 'c' || how !== 'hears one node of two') kept.call(this, peer, frame);
+  });
+  onTestFinished(() => silence.mockRestore());
+  const endsMs: number[] = [];
+  const startMs = a.time.clock.monotonicMs();
+  world.last = async () => void endsMs.push(a.time.clock.monotonicMs() - startMs);
+  void a.leave();
+  await pass(nodes, 3_000, 5);
+  expect(endsMs).toEqual(expectedMs.map((ms) => expect.closeTo(ms, -2)));
+});
+
+test('HANDOVER-1: mail waits for the children of a supervisor that gives up in it', async () => {
+  const frail = supervisor({ maxRestarts: 0, children: [child('first', Smith)] });
+  const spec = supervisor({ children: [child('frail', frail), child('slow', Idler)] });
+  const { nodes, a, own, ask, outcomes } =
+    await scene((system) => system.singleton('Forge', spec).ref('frail/first'));
+  void a.leave();
+  await pass(nodes, 50, 10);
+  a.exit(own, 'killed');
+  await pass(nodes, 50, 10);
+  ask(0);
+  await pass(nodes, 4_100, 10);
+  expect(outcomes).toEqual([2]);
+});

@@ -141,10 +141,10 @@ export class Whereabouts {
     return [...this.#followers.get(name) ?? []].filter((peer) => peer !== this.#parts.self);
   }
 
-  /** Has those keep their mail (HANDOVER-1). @returns who they are; nobody the second time */
+  /** Has those keep their mail (HANDOVER-1). @returns who they are */
   tellMoving(name: string): readonly Peer[] {
     const own = this.#own.get(name);
-    if (own === undefined || own.isMoving) return [];
+    if (own === undefined) return [];
     own.isMoving = true;
     const others = this.othersFollowing(name);
     const epoch = epochFields(own.epoch);

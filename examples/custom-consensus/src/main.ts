@@ -1,7 +1,7 @@
 import { memberOf, SharedLog } from './shared-log.js';
 
 const log = new SharedLog(['a', 'b']);
-const [a, b] = [memberOf(log), memberOf(log)];
+const [a, b] = [memberOf(log, 'a'), memberOf(log, 'b')];
 
 const first = await a.lease('printer');
 const second = b.lease('printer'); // waits

@@ -6,10 +6,10 @@ const IDS = ['a', 'b', 'c'];
 
 const subject = {
   joins: true,
-  create: async () => memberOf(new SharedLog(IDS)),
+  create: async () => memberOf(new SharedLog(IDS), 'a'),
   createGroup: async () => {
     const log = new SharedLog(IDS);
-    return IDS.map(() => memberOf(log));
+    return IDS.map((id) => memberOf(log, id));
   },
 };
 

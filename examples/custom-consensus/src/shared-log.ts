@@ -79,10 +79,12 @@ export class SharedLog {
 class Member implements Consensus {
   readonly name = 'shared log';
   readonly #log: SharedLog;
+  readonly #id: string;
   #isStopped = false;
 
-  constructor(log: SharedLog) {
+  constructor(log: SharedLog, id: string) {
     this.#log = log;
+    this.#id = id;
   }
 
   async propose(command: Uint8Array): Promise<number> {
@@ -127,7 +129,8 @@ class Member implements Consensus {
 
   status(): ConsensusStatus {
     const [leader] = this.#log.members;
-    return { role: 'follower', leader, committedIndex: this.#log.commands.length };
+    const role = leader === this.#id ? 'leader' : 'follower';
+    return { role, leader, committedIndex: this.#log.commands.length };
   }
 
   async stop(): Promise<void> {
@@ -141,6 +144,6 @@ class Member implements Consensus {
 }
 
 /** One node's end of a log. */
-export function memberOf(log: SharedLog): Consensus {
-  return new Member(log);
+export function memberOf(log: SharedLog, id: string): Consensus {
+  return new Member(log, id);
 }

@@ -140,6 +140,8 @@ export type MemberChange = { readonly add: string } | { readonly remove: string 
  *   that is under way resolves.
  * CONSENSUS-6: where the signal of `lease` is heeded, a call that waits rejects with its reason and
  *   gives up its place in line. A lease that has come first is not touched.
+ * CONSENSUS-7: the member that is named as `leader` has that `role`. In a cluster it is the one
+ *   that removes the nodes that have died.
  */
 export interface Consensus {
   readonly name: string;

@@ -68,6 +68,11 @@ export const groupCases: readonly ConformanceCase<ConsensusSubject>[] = [
       await second.release();
     }
   }),
+  withGroup('CONSENSUS-7: one of the members knows that it leads', async (nodes) => {
+    for (const node of nodes) await node.read();
+    const roles = nodes.map((node) => node.status().role);
+    assert.equal(roles.filter((role) => role === 'leader').length, 1, `the roles are ${roles}`);
+  }),
   withGroup('CLUSTER-C7: a change of the members is known to all that read', async (nodes) => {
     for (const [change, isMember] of [[{ add: 'x' }, true], [{ remove: 'x' }, false]] as const) {
       await nodes.at(-1)?.changeMembers(change);

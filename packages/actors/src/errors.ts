@@ -67,4 +67,9 @@ export function requireOptions(of: string, options: unknown): void {
   throw new ActorsError('ACTORS_OPTION_INVALID', text);
 }
 
+/** The reason of an exit for people, with its text if it has one. */
+export function because(reason: string, text: string): string {
+  return text === '' ? reason : `${reason}: ${text}`;
+}
+
 export { textOf } from '@ganglion/runtime';

@@ -1,6 +1,6 @@
 /** Options of createActorSystem. */
 import { BLOCK_SEGMENTS_MAX, SLOT_CHUNK } from '@ganglion/memory';
-import { ActorsError, textOf } from './errors.js';
+import { ActorsError, because, textOf } from './errors.js';
 import {
   INITIAL_REDUCTIONS,
   MAILBOX_CAPACITY,
@@ -238,8 +238,4 @@ export function describeEvent(event: SystemEvent): string | undefined {
 function reportEvent(event: SystemEvent): void {
   const line = describeEvent(event);
   if (line !== undefined) process.stderr.write(`ganglion: ${line}\n`);
-}
-
-function because(reason: string, text: string): string {
-  return text === '' ? reason : `${reason}: ${text}`;
 }

@@ -20,8 +20,8 @@ const dist = new URL('../dist/fixtures/', import.meta.url);
 const load = async (name: string): Promise<object> =>
   (await import(new URL(name, dist).href)) as object;
 const {
-  absent, Auditor, Caller, Counter, Cruncher, Journal, Member, Rival, Room, Sink, Sleeper, Source,
-  Spinner, Umpire,
+  absent, Auditor, Caller, Counter, Cruncher, Journal, Lingerer, Member, Rival, Room, Sink, Sleeper,
+  Source, Spinner, Umpire,
 } = {
   ...(await load('counter.js')),
   ...(await load('traffic.js')),
@@ -621,6 +621,13 @@ test('WORKERS-8: at a stop, a terminate has its reply from another worker', asyn
   await system.spawn(Auditor, counter, { worker: 0 }).ask.ready();
   await system.stop();
   expect(bytesOf(arena)[0]).toBe(7);
+});
+
+test('LAST-ENDS-1: a stop kills and names an actor whose terminate does not end', async () => {
+  const system = await start({ workers: 1 });
+  await system.spawn(Lingerer).ask.ready();
+  await system.stop();
+  expect(events).toMatchObject([{ kind: 'exit', actor: 'Lingerer#1', reason: 'killed' }]);
 });
 
 test('ACTORS-T2: the main thread yields to libuv, though a reply is always there', async () => {

@@ -276,9 +276,9 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
   leave(): Promise<void>;
   /**
    * Stops the trees in reverse order, then the workers; actors without a supervisor have 5 s for
-   * their `terminate`. Pending asks fail with
-   * ACTORS_SYSTEM_STOPPED, and no actor is alive any more. Idempotent. A `leave` under way has
-   * 3 s to be confirmed by a majority; then this waits for its end.
+   * their `terminate`, and are killed then. Pending asks fail with ACTORS_SYSTEM_STOPPED, and no
+   * actor is alive any more. Idempotent. A `leave` under way has 3 s to be confirmed by a
+   * majority; then this waits for its end.
    */
   stop(): Promise<void>;
   /** `stop`, for `await using`. A node stays a member of its cluster. */

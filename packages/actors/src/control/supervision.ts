@@ -25,6 +25,7 @@
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
 import type { ExitReason } from '../contract/behaviour.js';
 import type { SystemEvent } from '../contract/system.js';
+import { because } from '../errors.js';
 import type { ChildReport, PlannedActor, PlannedChild, TreeChange } from '../protocol.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorNode } from './actor-node.js';
@@ -127,5 +128,5 @@ export const NOBODY: IdWords = Object.freeze({ low: 0, high: 0 });
 
 /** The sentence of a start that failed. */
 export function notStarted(path: string, { reason, text }: Ending): string {
-  return `${path} did not start (${reason}${text === '' ? '' : `: ${text}`})`;
+  return `${path} did not start (${because(reason, text)})`;
 }

@@ -3,7 +3,7 @@
  * parent. What callers ask of it is in child-commands.ts.
  */
 import type { Timer } from '@ganglion/runtime/contract';
-import { textOf } from '../errors.js';
+import { because, textOf } from '../errors.js';
 import type { PlannedChild, SupervisorPlan } from '../protocol.js';
 import type { IdWords } from '../spawn.js';
 import { ActorNode } from './actor-node.js';
@@ -318,7 +318,7 @@ export class SupervisorNode implements Node, Parent {
 
   #giveUp(child: Node, ending: Ending): void {
     const text =
-      `${child.path} exited (${ending.reason}: ${ending.text}) more than ` +
+      `${child.path} exited (${because(ending.reason, ending.text)}) more than ` +
       `${this.spec.maxRestarts} times within ${this.spec.withinMs} ms`;
     this.#actors.emit({ kind: 'escalation', supervisor: this.path, text });
     // The start that this ends fails, and tells whoever began it: one death is one exit.

@@ -94,7 +94,7 @@ function staged(seed = 0) {
     words[block + sendActor] = index;
     words[block + sendSlot] = slot;
   };
-  return { started, looks, events, lost, sends, actors, time, elusive, silent, system };
+  return { workers, started, looks, events, lost, sends, actors, time, elusive, silent, system };
 }
 
 test('WORKERS-2: what a dead worker was sending is looked after by and by', async () => {
@@ -233,4 +233,18 @@ test('a successor has a seed that can be one, also in a system with the largest'
   const { started } = staged(Number.MAX_SAFE_INTEGER - MAX_WORKERS - 1);
   started[0]?.exit();
   expect(started.map(({ data }) => Number.isSafeInteger(data.seed))).toEqual([true, true, true]);
+});
+
+test('LAST-ENDS-1: a worker that does not stop is ended, and an event says so', async () => {
+  const { workers, started, events, time } = staged();
+  const stopped = workers.stop(() => undefined);
+  await time.run(6_900);
+  started[0].say({ kind: 'ended' });
+  expect(events).toEqual([]);
+  await time.run(200);
+  started[0].say({ kind: 'stopped' });
+  await stopped;
+  await time.run(10_000);
+  const text = 'it did not stop within 7000 ms';
+  expect(events).toEqual([{ kind: 'workerLost', worker: 1, text }]);
 });

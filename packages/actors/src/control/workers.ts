@@ -31,11 +31,13 @@ import type {
 import { refuseLost } from '../reply.js';
 import { replyInDoubt } from '../reply-in-doubt.js';
 import type { ActorThread } from '../thread.js';
+import { SHUTDOWN_MS } from '../worker/shutdown.js';
 import { RecentTimes } from './restart-policy.js';
 
 const BLOCK_WORDS = ActorBlock.size / 4;
 const THREAD_WORDS = ThreadBlock.size / 4;
-const STOP_LIMIT_MS = 5_000;
+/** For a step of a stop. A worker that runs keeps SHUTDOWN_MS by itself. */
+const STOP_LIMIT_MS = SHUTDOWN_MS + 2_000;
 /**
  * Workers that may die within LOSS_WINDOW_MS, and successors in a row that may die before they are
  * ready, before the system gives up.
@@ -371,8 +373,12 @@ export class Workers {
   }
 
   #stopWorker(thread: Thread, worker: number, step: ToWorker): Promise<void> {
+    const { timers, emit } = this.#parts;
     return new Promise((resolve) => {
-      const timer = this.#parts.timers.after(STOP_LIMIT_MS, () => void thread.terminate());
+      const timer = timers.after(STOP_LIMIT_MS, () => {
+        emit({ kind: 'workerLost', worker, text: `it did not stop within ${STOP_LIMIT_MS} ms` });
+        void thread.terminate();
+      });
       this.#onStopped[worker] = () => {
         timer.cancel();
         resolve();

@@ -95,6 +95,74 @@ test.for([
   expect(a.exits).toMatchObject([{ reason }, { reason }]);
 });
 
+test('SHUTDOWN-5: so does a node that joins meanwhile', async () => {
+  const { nodes, b } = scene();
+  const spec = supervisor({ children: [child('late', Shelf), child('slow', Shelf)] });
+  b.main.names.register('late', (await settled(nodes, b.supervise('Own', spec))).ref('late'));
+  endShelf = () => b.time.timers.sleep(100);
+  void b.leave();
+  await pass(nodes, 20);
+  const d = nodes.join('d');
+  d.spawn(0, Shelf).tell.watch({ other: d.actorOn('b', 'late', Shelf) });
+  await pass(nodes, 300);
+  expect(heard).toEqual(['nodeLost']);
+});
+
+test.for(['leave', 'stop'] as const)('SHUTDOWN-6: a free name is not told in a %s', async (how) => {
+  const { nodes, a, b } = scene();
+  const own = b.supervise('Own', supervisor({ children: [child('s', Shelf), child('t', Shelf)] }));
+  b.main.names.register('taken', (await settled(nodes, own)).ref('s'));
+  endShelf = () => b.time.timers.sleep(100);
+  void b[how]();
+  await pass(nodes, 20);
+  const free = [a, b].map((system) => system.actorOn('b', 'free', Shelf));
+  a.spawn(0, Shelf).tell.watch({ other: free[0] });
+  expect(await settled(nodes, a.actorOn('b', 'taken', Shelf).ask.count())).toBe(0);
+  expect(free.map(({ alive }) => alive)).toEqual([true, false]);
+  await pass(nodes, 300);
+  if (how === 'stop') nodes.change('b', 'gone');
+  await nodes.settle();
+  expect(heard).toEqual(['nodeLost']);
+});
+
+test('SHUTDOWN-6: a node starts actors for others until its own have ended', async () => {
+  const { nodes, a, b } = scene();
+  b.spawn(0, Writer, { shelf: b.actorInCluster('nobody', Shelf), asks: false });
+  b.spawn(0, Shelf);
+  await nodes.settle();
+  endShelf = () => b.time.timers.sleep(50);
+  void b.leave();
+  await pass(nodes, 20);
+  expect(await settled(nodes, a.spawnOn('b', Shelf).ask.count())).toBe(0);
+  await pass(nodes, 200);
+  const started = (startShelf = vi.fn<() => undefined>());
+  const late = a.spawnOn('b', Shelf);
+  await pass(nodes, 5_000, 50);
+  expect([started.mock.calls.length, late.alive]).toEqual([0, false]);
+});
+
+const hang = (): Promise<void> => new Promise(String);
+
+test.for(['init', 'terminate'])('LAST-ENDS-1: who hangs in its %s is killed', async (where) => {
+  const { nodes, a, b } = scene();
+  const watcher = a.spawn(0, Shelf);
+  await nodes.settle();
+  if (where === 'init') startShelf = hang;
+  else endShelf = hang;
+  const slow = a.spawnOn('b', Shelf);
+  watcher.tell.watch({ other: slow });
+  await nodes.settle();
+  b.stop();
+  await pass(nodes, 1_000, 50);
+  const asked = slow.ask.count().catch((error: unknown) => error);
+  await pass(nodes, 3_900, 50);
+  expect(heard).toEqual([]);
+  await pass(nodes, 200, 10);
+  const text = 'the system stops, and it did not end within 5000 ms';
+  expect([heard, b.exits]).toMatchObject([['killed'], [{ reason: 'killed', text }]]);
+  expect(await asked).toMatchObject({ code: 'ACTORS_EXITED' });
+});
+
 test('SHUTDOWN-5: other exits are told in a leave, and all to its own node', async () => {
   const { nodes, a, b } = scene();
   const spec = supervisor({ children: [child('slow', Shelf), child('shelf', Shelf)] });
@@ -151,6 +219,19 @@ test('SHUTDOWN-4: a leave waits for no silent node that it has no mail for', asy
   expect(left).toHaveBeenCalledOnce();
 });
 
+test('SHUTDOWN-4: nor for one that has to be told the behaviour of a linked child', async () => {
+  const { nodes, b, c } = scene();
+  const own = b.supervise('Own', supervisor({ children: [child('shelf', Shelf)] }));
+  b.main.names.register('shelf', (await settled(nodes, own)).ref('shelf'));
+  c.spawn(0, Shelf).tell.join({ other: c.actorOn('b', 'shelf', Shelf) });
+  await nodes.settle();
+  nodes.change('c', 'suspect');
+  const left = vi.fn<() => void>();
+  void b.leave().then(left);
+  await pass(nodes, 20);
+  expect(left).toHaveBeenCalledOnce();
+});
+
 test('SHUTDOWN-4: when all nodes leave, none waits for a next holder', async () => {
   const { nodes, a, b, c } = scene();
   const left = vi.fn<() => void>();
@@ -166,7 +247,9 @@ test('SHUTDOWN-2: without a majority nothing ends', async () => {
   const { nodes, b } = scene();
   const shelf = b.spawn(0, Shelf);
   nodes.change('b', 'suspect');
-  await expect(settled(nodes, b.leave())).rejects.toMatchObject({ code: 'ACTORS_UNREACHABLE' });
+  await expect(settled(nodes, b.leave())).rejects.toMatchObject({
+    code: 'ACTORS_UNREACHABLE', message: expect.stringMatching(/^node b has not left: /),
+  });
   expect(await settled(nodes, shelf.ask.count())).toBe(0);
 });
 
@@ -179,7 +262,8 @@ test('SHUTDOWN-2: a majority that is lost later leaves a member that has stopped
   await nodes.settle();
   const left = b.leave().catch((error: unknown) => error);
   await pass(nodes, 20);
-  expect(await left).toMatchObject({ code: 'ACTORS_UNREACHABLE', message: 'too late' });
+  const message = 'node b has stopped, and the others may still count on it: too late';
+  expect(await left).toMatchObject({ code: 'ACTORS_UNREACHABLE', message });
   expect([shelf.alive, close.mock.calls.length]).toEqual([false, 1]);
 });
 

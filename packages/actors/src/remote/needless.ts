@@ -10,6 +10,7 @@ const NODE_LOST = reasonNumber('nodeLost');
 /** See the file's header. A leave waits for none of them: their node may just have died. */
 export function isNeedless(kind: number, { detail = 0 }: Partial<Frame>): boolean {
   switch (kind) {
+    case FrameKind.behaviour: // only for the sake of a later frame
     case FrameKind.departing:
     case FrameKind.pause: return true;
     case FrameKind.exit:

@@ -1,4 +1,5 @@
 /** The nodes that an exchange knows, this one included. */
+import type { ExitReason } from '../contract/behaviour.js';
 import type { ClusterSeat, Neighbour } from '../contract/cluster.js';
 import type { IdWords } from '../spawn.js';
 import { KEPT } from './ended-stand-ins.js';
@@ -28,6 +29,7 @@ export class Peers {
   readonly #goneMs = new Map<number, number>();
   readonly #looped: Parcel[] = [];
   #all: readonly Peer[] | undefined;
+  #shutdownReason: ExitReason = 'shutdown';
 
   /** @param look has the control thread look after frames that wait, for this node or for room */
   constructor(seat: ClusterSeat, timers: PeerParts['timers'], look: () => void) {
@@ -86,9 +88,16 @@ export class Peers {
     if (!isKnown && state === 'gone') return undefined;
     const peer = isKnown ? known : this.#make(neighbour, this.#parts.seat);
     peer.state = state;
+    peer.shutdownReason = this.#shutdownReason;
     this.#byId.set(id, peer);
     this.#all = undefined;
     return peer;
+  }
+
+  /** To all other nodes, also those that join later (SHUTDOWN-5). */
+  tellShutdownsAs(reason: ExitReason): void {
+    this.#shutdownReason = reason;
+    for (const peer of this.all) if (peer !== this.self) peer.shutdownReason = reason;
   }
 
   leave(peer: Peer, nowMs: number): void {

@@ -121,6 +121,15 @@ test('EXCHANGE-1: frames outlast a partition of any length that removes nobody',
   expect(told).toEqual(['from a']);
 });
 
+test('SHUTDOWN-2: a confirmation that fails leaves nothing in doubt', async () => {
+  const ids = ['a', 'b', 'c'];
+  const { time, network, a } = await seats(...ids);
+  for (const from of ids) for (const to of ids) if (from !== to) network.cut(from, to);
+  const refusal = a.seat.confirm().catch(String);
+  await time.run(13_000);
+  expect(await refusal).toBe('ActorsError: no majority has answered');
+});
+
 test('CLUSTER-C5: who keeps asking for a lease without a majority is in line once', async () => {
   const ids = ['a', 'b', 'c'];
   const { time, network, a, b } = await seats(...ids);

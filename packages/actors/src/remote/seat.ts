@@ -1,5 +1,5 @@
 /** A node of `joinCluster` as the seat of an actor system. */
-import type { Cluster, ClusterEvent, Lease } from '@ganglion/distribution';
+import type { Cluster, ClusterEvent, DistributionError, Lease } from '@ganglion/distribution';
 import { links } from '@ganglion/distribution/links';
 import type { Links } from '@ganglion/distribution/links';
 import type { Timer } from '@ganglion/runtime/contract';
@@ -140,7 +140,11 @@ class MemberSeat implements ClusterSeat {
   }
 
   confirm(): Promise<void> {
-    return this.#cluster.consensus.read();
+    return this.#cluster.consensus.read().catch((cause: DistributionError) => {
+      // Its own sentence is of calls that may yet take effect.
+      if (cause.code !== 'DISTRIBUTION_NO_QUORUM') throw cause;
+      throw new ActorsError('ACTORS_UNREACHABLE', 'no majority has answered', { cause });
+    });
   }
 
   leave(): Promise<void> {

@@ -2,6 +2,7 @@
 import type { Threads } from '@ganglion/runtime/contract';
 import type { FromWorker, ToWorker, WorkerData } from '../protocol.js';
 import { returnLastMail } from '../worker/last-mail.js';
+import { shutDown } from '../worker/shutdown.js';
 import type { SteppedWorker } from './stepped-worker.js';
 
 /** See the file's header. They do what worker/entry.ts does at `end` and at `stop`. */
@@ -12,7 +13,7 @@ export function stoppingThreads(workers: readonly SteppedWorker[]): Threads {
       const { worker } = data as WorkerData;
       const { thread, scheduler } = workers[worker];
       const stop = async ({ kind }: ToWorker): Promise<void> => {
-        await scheduler.lives.endAll('shutdown');
+        await shutDown(thread, scheduler.lives);
         if (kind === 'stop') returnLastMail(thread, scheduler);
         onMessage({ kind: kind === 'stop' ? 'stopped' : 'ended' } satisfies FromWorker);
       };

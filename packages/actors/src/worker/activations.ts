@@ -121,6 +121,11 @@ export class Activations {
     return [...this.inits.keys()];
   }
 
+  /** Those, and the actors whose terminate has not. */
+  awaited(): readonly number[] {
+    return [...this.inits.keys(), ...this.terminates.keys()];
+  }
+
   /** Resolves when every init that runs now has settled, and then every terminate. */
   async ended(): Promise<void> {
     await Promise.all(this.inits.values());

@@ -20,6 +20,7 @@ import { returnLastMail } from './last-mail.js';
 import { lookAfter } from './look-after.js';
 import { WorkerLoop } from './loop.js';
 import { Scheduler } from './scheduler.js';
+import { shutDown } from './shutdown.js';
 import { createSpinGate } from './spin.js';
 import { Succession } from './succession.js';
 
@@ -96,11 +97,11 @@ const receive = (message: ToWorker): void => {
   }
   // Actors terminate while the loop still runs, because terminate may wait for replies.
   if (message.kind === 'end') {
-    void scheduler.lives.endAll('shutdown').finally(() => post({ kind: 'ended' }));
+    void shutDown(thread, scheduler.lives).finally(() => post({ kind: 'ended' }));
     return;
   }
   if (message.kind === 'stop') {
-    void scheduler.lives.endAll('shutdown').finally(() => {
+    void shutDown(thread, scheduler.lives).finally(() => {
       if (isNode) returnLastMail(thread, scheduler);
       loop.stop();
     });
@@ -132,7 +133,7 @@ try {
   await loop.run();
   // The signals of the trees that were stopped before this worker.
   scheduler.step(0);
-  await scheduler.lives.endAll('shutdown');
+  await shutDown(thread, scheduler.lives);
   await traced?.trace.close();
   post({ kind: 'stopped' });
 } catch (error) {

@@ -67,7 +67,7 @@ export class Lives {
   private readonly finalEnd: FinalEnd;
   private readonly onExit: ExitListener;
   private readonly instances: Instances;
-  private readonly activations: Activations;
+  readonly activations: Activations;
   readonly starts: Starts;
   /** Ends an actor after the handler that has called `self.stop()`. */
   readonly stop: (index: number) => void;
@@ -215,9 +215,10 @@ export class Lives {
     // Plain: only this thread, the owner, changes it.
     const phase = this.words[block + PHASE];
     const activation = this.activations.of(index);
+    const text = error === undefined ? '' : textOf(error);
     if (phase === Phase.terminating && reason === 'killed') {
       this.activations.drop(index);
-      this.ended(index, block, reason, '', undefined);
+      this.ended(index, block, reason, text, error);
       return;
     }
     if (phase !== Phase.running && phase !== Phase.starting) return;
@@ -226,11 +227,10 @@ export class Lives {
       return;
     }
     if (activation === undefined && this.words[block + INSTANCE] === 0) {
-      this.ended(index, block, reason, error === undefined ? '' : textOf(error), error);
+      this.ended(index, block, reason, text, error);
       return;
     }
-    const told = [error === undefined ? '' : textOf(error)];
-    told.push(this.cancelActivation(index, reason));
+    const told = [text, this.cancelActivation(index, reason)];
     const after = (failed: string | undefined): void => {
       if (failed !== undefined) told.push(`terminate threw: ${failed}`);
       this.ended(index, block, reason, told.filter((part) => part !== '').join('; '), error);

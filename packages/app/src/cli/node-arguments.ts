@@ -73,7 +73,10 @@ const EXCLUSIVE: readonly (readonly Name[])[] =
 
 /** A file means the same folder wherever the node is started: an empty one might found anew. */
 function beside(file: string, name: string, value: string): string {
-  const absolute = (path: string): string => path && resolve(dirname(file), path);
+  const absolute = (path: string): string => {
+    if (!path.startsWith('~')) return path && resolve(dirname(file), path);
+    throw usage(`--config ${file}: ${name} begins with ~, which only a shell knows: write it out`);
+  };
   if (name === 'tls' || name === 'etcd-cert') return value.split(',').map(absolute).join(',');
   return PATHS.includes(name) ? absolute(value) : value;
 }
@@ -85,7 +88,8 @@ function linesOf(file: string): readonly string[] {
     given = JSON.parse(new TextDecoder().decode(readFileSync(file))); // drops a byte order mark
   } catch (error) {
     // The parser quotes the text, which may be a secret.
-    const why = error instanceof SyntaxError ? 'it is not JSON' : textOf(error);
+    const [place = ''] = / \(line \d+ column \d+\)$/.exec(textOf(error)) ?? [];
+    const why = error instanceof SyntaxError ? `it is not JSON${place}` : textOf(error);
     throw usage(`--config ${file} cannot be read: ${why}`);
   }
   if (typeof given !== 'object' || given === null || Array.isArray(given)) {
@@ -94,10 +98,17 @@ function linesOf(file: string): readonly string[] {
   return Object.entries(given).flatMap(([name, value]) => lineOf(file, name, value));
 }
 
+function isOfFile(name: string): boolean {
+  return name !== 'config' && Object.hasOwn(OPTIONS, name);
+}
+
 /** No field is passed over: that may be the one of the secret. */
 function lineOf(file: string, name: string, value: unknown): readonly string[] {
-  if (name === 'config' || !Object.hasOwn(OPTIONS, name))
-    throw usage(`--config ${file}: a file has no option ${JSON.stringify(name)}`);
+  if (!isOfFile(name)) {
+    const dashed = name.replaceAll(/_|(?=[A-Z])/g, '-').toLowerCase();
+    const hint = isOfFile(dashed) ? `; it is spelt ${dashed}` : '';
+    throw usage(`--config ${file}: a file has no option ${JSON.stringify(name)}${hint}`);
+  }
   if (value === true) return [`--${name}`];
   if (value === false && OPTIONS[name as Name].type === 'boolean') return [];
   if (Array.isArray(value) && !LISTS.includes(name))

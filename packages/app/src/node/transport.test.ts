@@ -156,6 +156,13 @@ it('a secret that is given as the configuration is not shown', () => {
   expect(() => parseNodeArguments(['node', '--config', secret])).toThrow(/read: it is not JSON$/);
 });
 
+it('a mistake in a configuration is told with its place', () => {
+  const file = join(folder, 'node.json');
+  writeFileSync(file, '{\n  "id": "a",\n}');
+  expect(() => parseNodeArguments(['node', '--config', file]))
+    .toThrow(/it is not JSON \(line 3 column 1\)$/);
+});
+
 it.each([[null], [{}], [[['a']]], [[null]]])('a configured %j is refused', (value) => {
   const file = join(folder, 'node.json');
   writeFileSync(file, JSON.stringify({ id: 'a', join: value }));
@@ -167,6 +174,8 @@ it.each([
   [{ config: 'base.json' }, 'has no option "config"'],
   [{ '': true, 'secret-file': 's' }, 'has no option ""'],
   [{ 'secret-fil': false }, 'has no option "secret-fil"'],
+  [{ secretFile: 's' }, 'has no option "secretFile"; it is spelt secret-file'],
+  [{ folder: '~/node' }, 'folder begins with ~, which only a shell knows'],
   [{ 'secret-file': false }, 'secret-file must be a text'],
   [{ tls: [] }, 'tls must be a text'],
 ])('nothing of the configuration %j is dropped', (fields, message) => {

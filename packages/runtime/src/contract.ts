@@ -104,10 +104,10 @@ export type LockAttempt =
 
 /**
  * Durable named files below one root, used by one process at a time: `lock` sees to that. A name is
- * a relative path of `/`-separated segments of letters, digits and `._-`, none of which begins with
- * a dot; all others are refused (RUNTIME_STORAGE_NAME). A name is that of a file, of a log or of a
- * lock. What the operating system refuses is RUNTIME_STORAGE_FAILED; what is no bytes, as in
- * `Log.append`, RUNTIME_OPTION_INVALID.
+ * a relative path of at most 512 characters: `/`-separated segments of 1 to 128 letters, digits and
+ * `._-`, none of which begins with a dot; all others are refused (RUNTIME_STORAGE_NAME). A name is
+ * that of a file, of a log or of a lock. What the operating system refuses is
+ * RUNTIME_STORAGE_FAILED; what is no bytes, as in `Log.append`, RUNTIME_OPTION_INVALID.
  *
  * APPEND-1: what was appended is there, in order of the calls, when the process has ended after
  *   they resolved; of one that had not, any part of its bytes from their beginning may be there.
@@ -318,9 +318,9 @@ export interface Transport {
     accept: (connection: Connection) => ConnectionHandler,
   ): Promise<Listener>;
   /**
-   * @throws RuntimeError RUNTIME_CONNECTION_REFUSED if nobody accepts at the address. Where
-   *   somebody is known to be there, its cause has a code: RUNTIME_PEER_SILENT, or that of the
-   *   handshake. RUNTIME_TRANSPORT_ADDRESS if the address is malformed.
+   * TRANSPORT-5: a refusal has a `cause` with a `code` such as ECONNREFUSED or ETIMEDOUT where
+   *   nobody listens or no way leads, and only there: not for a peer that accepts and says nothing.
+   * @throws RuntimeError RUNTIME_CONNECTION_REFUSED, RUNTIME_TRANSPORT_ADDRESS for a bad address
    */
   connect(address: string, handler: ConnectionHandler): Promise<Connection>;
 }

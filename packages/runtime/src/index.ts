@@ -14,11 +14,11 @@ export { cacheDefaults, nodeCache, resolveCacheOptions } from './storage/node-ca
 export type { CacheOptions } from './storage/node-cache.js';
 export { nodeStorage } from './storage/node-storage.js';
 export type { NodeStorageOptions } from './storage/node-storage.js';
-export { resolveStorageLimits, storageDefaults } from './storage/options.js';
-export type { StorageLimits } from './storage/options.js';
+export { resolveStorageLimits, storageDefaults, type StorageLimits } from './storage/options.js';
 export { nodeThreads, ownThread, threadDefaults } from './threads.js';
 export { nodeTimers, resolveTimersOptions, timersDefaults } from './timers.js';
 export type { TimersOptions } from './timers.js';
+export { isAbsence } from './transport/absence.js';
 export { parseHostPort, parseUnixPath, withoutLogin } from './transport/addresses.js';
 export { memoryNetwork, memoryTransport } from './transport/memory.js';
 export type { MemoryNetwork, MemoryTransportOptions } from './transport/memory.js';

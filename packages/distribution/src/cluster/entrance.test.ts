@@ -31,7 +31,11 @@ it('ENTRANCE-1: a node whose discovery fails at first joins, and founds nothing'
   expect(b.number).toBe(2);
 });
 
+const NOBODY =
+  new RuntimeError('RUNTIME_CONNECTION_REFUSED', 'as told', { cause: { code: 'ECONNREFUSED' } });
+
 it.each([
+  ['RUNTIME_CONNECTION_REFUSED', undefined],
   ['RUNTIME_CONNECTION_REFUSED', 'ERR_SSL_SSLV3_ALERT_ILLEGAL_PARAMETER'],
   ['RUNTIME_CONNECTION_REFUSED', 'INVALID_PURPOSE'],
   ['RUNTIME_CONNECTION_REFUSED', 'EACCES'],
@@ -78,7 +82,7 @@ it.each([
   vi.spyOn(transport, 'connect').mockImplementation(async (address) => {
     const isBack = address === 'b' && clock.monotonicMs() >= backMs;
     await timers.sleep(isBack ? 60_000 : takenMs[address]);
-    throw new RuntimeError('RUNTIME_CONNECTION_REFUSED', 'as told');
+    throw NOBODY;
   });
   const joined = machines.join('a', { transport, discovery: seeds(['b', 'c', 'd']) });
   expect(await machines.pass(joined.then(() => 'founds', () => 'waits'))).toBe(outcome);
@@ -92,7 +96,7 @@ it('VACANCIES-1: a seed that has answered and is switched off does not hold it u
   let isOff = false;
   vi.spyOn(transport, 'connect').mockImplementation(async (address, handler) => {
     if (address !== 'c') return connect(address, handler);
-    if (isOff) throw new RuntimeError('RUNTIME_CONNECTION_REFUSED', 'it is off');
+    if (isOff) throw NOBODY;
     const connection = await connect(address, handler);
     const send = connection.send.bind(connection);
     return Object.assign(connection, { send: (frame: Uint8Array) => isOff || send(frame) });

@@ -7,7 +7,7 @@
  *   or who is there refuses the handshake or is silent; and not after any member has answered, be
  *   it one without a leader.
  */
-import { textOf, withoutLogin } from '@ganglion/runtime';
+import { isAbsence, textOf, withoutLogin } from '@ganglion/runtime';
 import type { Clock, Random, Timers } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import type { ClusterMessage, RegistrySnapshot } from './messages.js';
@@ -16,7 +16,7 @@ import { drawToken } from './node-disk.js';
 import type { SeedList } from './seed-list.js';
 import type { Seeker } from './seekers.js';
 import { Seekers } from './seekers.js';
-import { isAbsence, Vacancies } from './vacancies.js';
+import { Vacancies } from './vacancies.js';
 
 export interface EntranceParts {
   readonly disk: NodeDisk;

@@ -4,26 +4,10 @@
  * VACANCIES-1: such a finding is good until the next is overdue. The addresses are asked all the
  *   time, and one that used to refuse at once and now says nothing may have its node back.
  */
-import { RuntimeError } from '@ganglion/runtime';
 import type { Clock } from '@ganglion/runtime/contract';
 
 /** Beyond the time that the last finding took: some questions. */
 const GRACE_MS = 1_000;
-
-/** Of the system, where nobody is or no way leads. Those of a handshake are without number. */
-const ABSENCES: ReadonlySet<string> = new Set([
-  'ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'ETIMEDOUT', 'EHOSTDOWN', 'EHOSTUNREACH', 'ENETDOWN',
-  'ENETUNREACH', 'EAFNOSUPPORT',
-]);
-
-/** False where somebody may be at one of its addresses, and for an address that is none. */
-export function isAbsence(error: unknown): boolean {
-  if (!(error instanceof RuntimeError) || error.code !== 'RUNTIME_CONNECTION_REFUSED') return false;
-  const { cause } = error;
-  const causes: readonly Partial<NodeJS.ErrnoException>[] =
-    cause instanceof AggregateError ? cause.errors : [cause ?? {}];
-  return causes.every(({ code }) => code === undefined || ABSENCES.has(code));
-}
 
 /** See the file's header. */
 export class Vacancies {

@@ -8,6 +8,7 @@ import type {
   Connection, ConnectionHandler, Listener, Random, Timers, Transport,
 } from '../contract.js';
 import { RuntimeError } from '../errors.js';
+import { NOBODY_LISTENS } from '../transport/absence.js';
 import type { TransportLimits } from '../transport/options.js';
 import { resolveTransportLimits } from '../transport/options.js';
 import {
@@ -284,7 +285,8 @@ export class SimulatedNetwork {
     if (isFull) target.refusals.full += 1;
     if (!isReached || isFull) {
       await this.#timers.sleep(this.#random.below(this.#noticeMsMax + 1));
-      throw new RuntimeError('RUNTIME_CONNECTION_REFUSED', `cannot connect to ${address}`);
+      throw new RuntimeError('RUNTIME_CONNECTION_REFUSED', `cannot connect to ${address}`,
+        { cause: isReached ? undefined : NOBODY_LISTENS });
     }
     const client = new SimulatedEnd(this, host, address, limits);
     const server = new SimulatedEnd(this, target.host, `a client on ${host}`, target.limits, () => {

@@ -7,6 +7,11 @@ import { noBytes } from './no-bytes.js';
 import { appendAll, binary, bytes, contents, LIMITS, text, withStorage } from './storage-scene.js';
 import type { StorageSubject } from './storage-scene.js';
 
+/** More than the pages in which databases are commonly read. */
+const LONG_LOG_RECORDS = 1_100;
+/** They fit `logBufferBytesMax`. */
+const SYNCED_TOGETHER = 4;
+
 /** Looks at no record before it has them all. */
 async function bytesOfAll(log: Log): Promise<number[][]> {
   const records: LogRecord[] = [];
@@ -25,6 +30,18 @@ export const logCases: readonly ConformanceCase<StorageSubject>[] = [
     assert.equal(later.length, 4);
     assert.deepEqual(await contents(later), ['0:a', '1:', '2:c', '3:d']);
     assert.equal(later.append(bytes('e')), 4);
+    await later.close();
+  }),
+  withStorage('LOG-1: a long log is read back to its end', async (storage, subject) => {
+    const log = await storage.openLog('log');
+    for (let index = 0; index < LONG_LOG_RECORDS; index += 1) {
+      log.append(bytes(`${index}`));
+      if (index % SYNCED_TOGETHER === 0) await log.sync();
+    }
+    await log.close();
+    const later = await (await subject.reopen(storage)).openLog('log');
+    const appended = Array.from({ length: LONG_LOG_RECORDS }, (_, index) => `${index}:${index}`);
+    assert.deepEqual(await contents(later), appended);
     await later.close();
   }),
   withStorage('LOG-1: syncs that run at once all cover what was appended', async (storage) => {

@@ -6,7 +6,10 @@ import type { ConformanceCase } from './conformance.js';
 export interface StorageSubject {
   /** An empty storage with these limits, in bytes. */
   create(limits: StorageSubjectLimits): Promise<Storage>;
-  /** The same contents as a later process sees them; everything of `storage` is closed. */
+  /**
+   * The same contents as a later process sees them; all logs of `storage` are closed. The kit runs
+   * in one process: here the holders of the locks that are still taken must come to count as ended.
+   */
   reopen(storage: Storage): Promise<Storage>;
   /**
    * The contents after a failure of the power, as the next process sees them; nothing of `storage`

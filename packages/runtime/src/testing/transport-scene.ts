@@ -16,7 +16,10 @@ export interface TransportSubject {
   deadAddress(): Promise<string>;
   /** An address that no transport of this kind can have. */
   readonly malformedAddress: string;
-  /** Absent where connections are no streams of bytes. */
+  /**
+   * Absent where connections are no streams of bytes. Without it nothing shows TRANSPORT-4; with it
+   * a listener must accept nobody before a handshake.
+   */
   readonly bytes?: ByteAccess;
 }
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 
+import { isAbsence } from '../transport/absence.js';
 import type { ConformanceCase } from './conformance.js';
 import { noBytes } from './no-bytes.js';
 import { codeOf, LIMITS, Peer, setScene, withPair } from './transport-scene.js';
@@ -282,7 +283,11 @@ const closeCases: readonly ConformanceCase<TransportSubject>[] = [
     name: 'TRANSPORT: connections over the listener\'s limit are refused',
     run: (subject) => setScene(subject, { ...LIMITS, connectionsMax: 1 }, async (scene) => {
       const client = await scene.connect();
-      await assert.rejects(scene.connect(), { code: 'RUNTIME_CONNECTION_REFUSED' });
+      await assert.rejects(scene.connect(), (error: Error) => {
+        assert.equal(codeOf(error), 'RUNTIME_CONNECTION_REFUSED');
+        assert.ok(!isAbsence(error), 'TRANSPORT-5: its cause does not say that nobody listens');
+        return true;
+      });
       client.send('first');
       await client.until(() => scene.accepted[0]?.frames.length === 1);
       assert.equal(scene.accepted.length, 1);
@@ -303,6 +308,7 @@ const addressCases: readonly ConformanceCase<TransportSubject>[] = [
       const peer = new Peer();
       await assert.rejects(subject.create(LIMITS).connect(address, peer), (error: Error) => {
         assert.equal(codeOf(error), 'RUNTIME_CONNECTION_REFUSED');
+        assert.ok(isAbsence(error), 'TRANSPORT-5: its cause has a code such as ECONNREFUSED');
         assert.ok(error.message.includes(address), error.message);
         assert.equal(error.message.includes('\n'), false);
         return true;

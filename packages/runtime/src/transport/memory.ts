@@ -4,6 +4,7 @@
  */
 import type { Connection, ConnectionHandler, Listener, Transport } from '../contract.js';
 import { RuntimeError } from '../errors.js';
+import { NOBODY_LISTENS } from './absence.js';
 import { resolveTransportLimits } from './options.js';
 import type { TransportLimits } from './options.js';
 import {
@@ -172,7 +173,8 @@ class MemoryTransport implements Transport {
     if (target === undefined || target.connections >= target.limits.connectionsMax) {
       if (target !== undefined) target.refusals.full += 1;
       const why = target === undefined ? 'nobody listens' : 'it has its limit of connections';
-      throw new RuntimeError('RUNTIME_CONNECTION_REFUSED', `cannot connect to ${address}: ${why}`);
+      throw new RuntimeError('RUNTIME_CONNECTION_REFUSED', `cannot connect to ${address}: ${why}`,
+        { cause: target === undefined ? NOBODY_LISTENS : undefined });
     }
     this.#ends += 1;
     const client = new End(address, this.#limits);

@@ -1,3 +1,4 @@
+import { RuntimeError } from '../errors.js';
 import { overlay, requireInteger, requireOptions } from '../options.js';
 import { requireSecurity } from './security.js';
 import type { Security, TlsSecurity } from './security.js';
@@ -10,7 +11,7 @@ export interface TransportLimits {
    */
   readonly frameBytesMax?: number;
   /**
-   * Bytes that one connection holds for a slow peer.
+   * Bytes that one connection holds for a slow peer; at least `frameBytesMax`.
    * @default 67108864
    */
   readonly bufferedBytesMax?: number;
@@ -32,6 +33,11 @@ export const transportDefaults: Required<TransportLimits> = Object.freeze({
 export function requireTransportLimits(limits: Required<TransportLimits>): void {
   requireInteger('frameBytesMax', limits.frameBytesMax, { min: 1, max: 2 ** 30 });
   requireInteger('bufferedBytesMax', limits.bufferedBytesMax, { min: 1, max: 2 ** 31 - 1 });
+  if (limits.bufferedBytesMax < limits.frameBytesMax) {
+    throw new RuntimeError('RUNTIME_OPTION_INVALID', 'bufferedBytesMax is ' +
+      `${limits.bufferedBytesMax}, must be at least frameBytesMax, ${limits.frameBytesMax}: a ` +
+      'larger frame could never be sent');
+  }
   requireInteger('connectionsMax', limits.connectionsMax, { min: 1, max: 65_536 });
 }
 

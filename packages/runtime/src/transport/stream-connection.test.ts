@@ -83,7 +83,7 @@ it.each([
 });
 
 it('what is gathered is not the reason for a refusal', async () => {
-  const { connection, turnOf } = await connected({ bufferedBytesMax: MIB });
+  const { connection, turnOf } = await connected({ bufferedBytesMax: MIB, frameBytesMax: MIB });
   await turnOf(2);
   connection.send(new Uint8Array(LARGE));
   expect(connection.bufferedBytes).toBeGreaterThan(LARGE);

@@ -183,7 +183,8 @@ describe('wsTransport against peers that misbehave', () => {
   });
 
   it('bounds the frames that wait, of which each takes far more than its bytes', async () => {
-    const { listener, accepted } = await wsListening({ bufferedBytesMax: 2 ** 17 });
+    const limits = { bufferedBytesMax: 2 ** 17, frameBytesMax: 2 ** 17 };
+    const { listener, accepted } = await wsListening(limits);
     const stranger = new WebSocket(listener.address);
     onTestFinished(() => stranger.terminate());
     await once(stranger, 'open');
@@ -243,6 +244,7 @@ describe('wsTransport addresses and options', () => {
 
   it.each<[object, string]>([
     [{ frameBytesMax: 0 }, 'frameBytesMax is 0, must be an integer 1 to 1073741824'],
+    [{ bufferedBytesMax: 9 }, 'bufferedBytesMax is 9, must be at least frameBytesMax, 16777216'],
     [{ bufferedBytesMax: -1 }, 'bufferedBytesMax is -1, must be an integer 1 to 2147483647'],
     [{ connectionsMax: 65_537 }, 'connectionsMax is 65537, must be an integer 1 to 65536'],
     [{ connectTimeoutMs: 0 }, 'connectTimeoutMs is 0, must be an integer'],

@@ -204,6 +204,16 @@ test('SHUTDOWN-4: but on the last node', async () => {
   expect(await Promise.race([count, nodes.settle()])).toBe(0);
 });
 
+/** Whether b does so at once. */
+async function leavesBesideSilentC(nodes: ReturnType<typeof steppedCluster>): Promise<boolean> {
+  await nodes.settle();
+  nodes.change('c', 'suspect');
+  let hasLeft = false;
+  void nodes.system('b').leave().then(() => (hasLeft = true));
+  await pass(nodes, 20);
+  return hasLeft;
+}
+
 test('SHUTDOWN-4: a leave waits for no silent node that it has no mail for', async () => {
   const { nodes, b, c } = scene();
   const shelf = c.spawnOn('b', Shelf);
@@ -211,12 +221,7 @@ test('SHUTDOWN-4: a leave waits for no silent node that it has no mail for', asy
   await settled(nodes, shelf.ask.count());
   startShelf = () => b.time.timers.sleep(5);
   c.spawnOn('b', Shelf).ask.count().catch(String);
-  await nodes.settle();
-  nodes.change('c', 'suspect');
-  const left = vi.fn<() => void>();
-  void b.leave().then(left);
-  await pass(nodes, 20);
-  expect(left).toHaveBeenCalledOnce();
+  expect(await leavesBesideSilentC(nodes)).toBe(true);
 });
 
 test('SHUTDOWN-4: nor for one that has to be told the behaviour of a linked child', async () => {
@@ -224,12 +229,7 @@ test('SHUTDOWN-4: nor for one that has to be told the behaviour of a linked chil
   const own = b.supervise('Own', supervisor({ children: [child('shelf', Shelf)] }));
   b.main.names.register('shelf', (await settled(nodes, own)).ref('shelf'));
   c.spawn(0, Shelf).tell.join({ other: c.actorOn('b', 'shelf', Shelf) });
-  await nodes.settle();
-  nodes.change('c', 'suspect');
-  const left = vi.fn<() => void>();
-  void b.leave().then(left);
-  await pass(nodes, 20);
-  expect(left).toHaveBeenCalledOnce();
+  expect(await leavesBesideSilentC(nodes)).toBe(true);
 });
 
 test('SHUTDOWN-4: when all nodes leave, none waits for a next holder', async () => {

@@ -142,9 +142,22 @@ describe('CLUSTER-C3: a node that starts again', () => {
     await options.storage.remove('raft/log-0');
     await expect(machines.pass(machines.join('a', options))).rejects.toMatchObject({
       code: 'DISTRIBUTION_NODE_CORRUPT',
-      message: 'the storage memory is that of a member and has no raft/log-*: restore it, or ' +
-        'join with an empty one and a new id',
+      message: 'the storage memory is that of a member and has no raft/log-*: join with an ' +
+        'empty storage and a new id; a backup has forgotten too',
     });
+  });
+
+  it('with the log of its namesake in another cluster is refused', async () => {
+    const machines = new ClusterMachines();
+    const [own, other] = [memoryStorage(), memoryStorage()];
+    for (const storage of [other, own]) {
+      const joined = machines.join('a', { bootstrap: true, storage });
+      await machines.pass((await machines.pass(joined)).stop());
+      await machines.crash('a');
+    }
+    await own.replace('raft/id', await other.read('raft/id') ?? new Uint8Array());
+    await expect(machines.pass(machines.join('a', { storage: own })))
+      .rejects.toThrow('the log in the storage memory is that of the group');
   });
 
   it.each(['raft/', 'cluster/registry'])('with only %s left joins no cluster', async (kept) => {

@@ -177,10 +177,11 @@ function ownRaft(
   { disk, port, swim, beforeSnapshot }: RaftParts,
 ): Promise<Consensus> {
   const { id, storage, clock, timers, random, compaction, witness } = options;
-  const { isFounder, joinedIndex, joinedEntry } = disk.record;
+  const { clusterId, isFounder, joinedIndex, joinedEntry } = disk.record;
   return raft({
     ...compaction,
     id, joinedEntry, storage, clock, timers, random, witness, beforeSnapshot,
+    group: clusterId,
     founders: isFounder ? [id] : [],
     address: port.address,
     tickMs: tickMsOf(options),

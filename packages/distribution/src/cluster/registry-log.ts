@@ -11,6 +11,7 @@ import { msgpackCodec, RuntimeError } from '@ganglion/runtime';
 import type { Storage } from '@ganglion/runtime/contract';
 import type { Consensus } from '../contract.js';
 import { DistributionError } from '../errors.js';
+import { AFTER_LOSS } from '../raft/log-floor.js';
 import { seal, unseal } from '../sealed.js';
 import type { RegistryDigest, RegistrySnapshot } from './messages.js';
 import { isRegistryCommand, isRegistrySnapshot } from './messages.js';
@@ -62,8 +63,7 @@ export async function requireRaftLog(storage: Storage): Promise<void> {
   const [hasCopy, logs] = await Promise.all([hasRegistry(storage), storage.list(RAFT_LOGS)]);
   if (!hasCopy || logs.length > 0) return;
   throw new DistributionError('DISTRIBUTION_NODE_CORRUPT',
-    `the storage ${storage.place} is that of a member and has no ${RAFT_LOGS}*: restore it, or ` +
-    'join with an empty one and a new id');
+    `the storage ${storage.place} is that of a member and has no ${RAFT_LOGS}*: ${AFTER_LOSS}`);
 }
 
 /**

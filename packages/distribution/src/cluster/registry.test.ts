@@ -49,8 +49,8 @@ describe('REGISTRY-2 (CLUSTER-C3): an id belongs to one disk', () => {
     const registry = new Registry();
     join(registry, node('a', 7));
     const copy = { ...node('a', 7), boot: 'of the other process' };
-    expect(registry.refusal(copy)).toBe(
-      'the id a has started 7 times, this node knows of 7: it runs on an old copy of its disk');
+    expect(registry.refusal(copy)).toBe('the id a has started 7 times before, this node knows of ' +
+      '6: it runs on an old copy of its disk');
     expect(registry.refusal(node('a', 7))).toBeUndefined();
   });
 });

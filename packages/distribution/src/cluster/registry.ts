@@ -116,8 +116,8 @@ export class Registry {
       return start > this.startsBefore(id) ? undefined : `this start of ${id} was removed`;
     }
     if (start > known.start || boot === known.boot) return undefined;
-    return `the id ${id} has started ${known.start} times, this node knows of ${start}: ` +
-      'it runs on an old copy of its disk';
+    return `the id ${id} has started ${known.start} times before, this node knows of ` +
+      `${start - 1}: it runs on an old copy of its disk`;
   }
 
   /** @param index of the command in the log */

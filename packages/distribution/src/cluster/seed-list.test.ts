@@ -41,3 +41,13 @@ it('nor is it to the very next one', async () => {
   void list.refresh();
   expect(list.hasFailed).toBe(true);
 });
+
+it.for([
+  ['b:7420'], [undefined], [[7420]],
+])('a discovery that gives %j has failed', async ([found]) => {
+  const find = async (): Promise<string[]> => found as never;
+  const list = new SeedList({ name: 'mine', find }, 'a', virtualTime().clock);
+  await list.refresh();
+  expect([list.addresses, list.hasFailed, list.account])
+    .toEqual([[], true, 'mine (it has answered with no list of addresses)']);
+});

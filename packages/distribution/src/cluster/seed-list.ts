@@ -64,7 +64,7 @@ export class SeedList {
     this.#failure ||= ' (no answer yet)';
     this.#hasNoRecord = false;
     try {
-      this.#found = [...await this.#discovery.find()];
+      this.#found = addressesIn(await this.#discovery.find());
       this.#merge();
       this.#failure = '';
     } catch (error) {
@@ -79,4 +79,10 @@ export class SeedList {
     this.#addresses = [...new Set([...this.#found, ...this.#remembered])]
       .filter((each) => each !== this.#own).slice(0, SEEDS_MAX);
   }
+}
+
+/** A discovery may be anybody's. */
+function addressesIn(found: unknown): readonly string[] {
+  if (Array.isArray(found) && found.every((each) => typeof each === 'string')) return [...found];
+  throw new TypeError('it has answered with no list of addresses');
 }

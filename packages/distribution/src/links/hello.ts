@@ -30,7 +30,7 @@ export interface Answer {
   readonly text: string;
 }
 
-const VERSION = 26;
+const VERSION = 27;
 const MAGIC = [0x47, 0x4c];
 const HEAD_BYTES = MAGIC.length + 1;
 /** Texts of the longest options take less. */

@@ -14,7 +14,7 @@ import { openPort } from './port.js';
 const NOBODY: ConnectionHandler = { onFrame: () => undefined, onClose: () => undefined };
 
 function helloOf(fields: unknown): Uint8Array {
-  return Uint8Array.from([0x47, 0x4c, 26, ...msgpackCodec().encode(fields)]);
+  return Uint8Array.from([0x47, 0x4c, 27, ...msgpackCodec().encode(fields)]);
 }
 
 function scene() {
@@ -157,7 +157,7 @@ describe('a port', () => {
   it.each([
     ['an empty frame', new Uint8Array(), 'malformed', 1],
     ['another protocol', new TextEncoder().encode('GET / HTTP/1.1'), 'malformed', 1],
-    ['no fields', Uint8Array.from([0x47, 0x4c, 26]), 'malformed', 1],
+    ['no fields', Uint8Array.from([0x47, 0x4c, 27]), 'malformed', 1],
     ['fields of other types', helloOf([1, 2, 3, 4, 5, 6]), 'malformed', 1],
     ['too few fields', helloOf(['farm', '', 'b']), 'malformed', 1],
     ['another version', Uint8Array.from([0x47, 0x4c, 1, 7]), 'version', 2],
@@ -231,13 +231,13 @@ describe('a port', () => {
     const { network, open, pass } = scene();
     const newer = { onFrame: () => undefined, onClose: () => undefined };
     await memoryTransport({ network }).listen('new', (connection) => {
-      connection.send(Uint8Array.from([2, 0x32, 0x37]));
+      connection.send(Uint8Array.from([2, 0x32, 0x38]));
       return newer;
     });
     await expect(pass((await open('a')).service('s').connect('new', NOBODY))).rejects
       .toMatchObject({
         message:
-          'cannot connect to new: it speaks version 27 of the protocol, this node version 26',
+          'cannot connect to new: it speaks version 28 of the protocol, this node version 27',
         cause: { code: 'DISTRIBUTION_PROTOCOL_DIFFERS' },
       });
   });

@@ -6,7 +6,7 @@ import type { Consensus } from '../contract.js';
 import { RaftMembers } from '../fixtures/raft-members.js';
 import { isBeat } from '../keep-alive.js';
 import type { GroupMessage, Relay } from './group-message.js';
-import { decodeMessage, encodeMessage } from './group-message.js';
+import { decodeFrame, encodeMessage } from './group-message.js';
 import { raftDefaults } from './raft-options.js';
 
 const { leaseMs, tickMs } = raftDefaults;
@@ -91,7 +91,7 @@ class Scene {
       const handler = accept(connection);
       const onFrame = (frame: Uint8Array): void => {
         handler.onFrame(frame);
-        const message = isBeat(frame) ? undefined : decodeMessage(frame);
+        const message = isBeat(frame) ? undefined : decodeFrame(frame).message;
         if (message?.kind === 'relay') this.relays.push(message);
       };
       return { ...handler, onFrame };
@@ -268,7 +268,7 @@ it('SCRUTINY-1: what is passed on is scrutinised as well', async () => {
   const message = { kind: 'read', from: 'o', to, term: 2 ** 40, read: 1 } as const;
   expect(await scene.tell({ kind: 'relay', to, via: 'o', message })).toEqual({ isClosed: true });
   const submit = { kind: 'submit', to, commands: [Uint8Array.of(255)] } as const;
-  expect(() => decodeMessage(encodeMessage({ kind: 'relay', to, via: 'o', message: submit })))
+  expect(() => decodeFrame(encodeMessage({ kind: 'relay', to, via: 'o', message: submit })))
     .toThrow(expect.objectContaining({ code: 'RUNTIME_CODEC_MALFORMED' }));
 });
 
@@ -278,9 +278,9 @@ it('a name that is longer than any id makes a message malformed', () => {
     encodeMessage({ ...read, from: id }),
     encodeMessage({ kind: 'relay', to: 'a', via: id, message: read }),
   ];
-  expect(sentBy('x'.repeat(256)).map((frame) => decodeMessage(frame).to)).toEqual(['a', 'a']);
+  expect(sentBy('x'.repeat(256)).map((frame) => decodeFrame(frame).message.to)).toEqual(['a', 'a']);
   for (const frame of sentBy('x'.repeat(257))) {
-    expect(() => decodeMessage(frame))
+    expect(() => decodeFrame(frame))
       .toThrow(expect.objectContaining({ code: 'RUNTIME_CODEC_MALFORMED' }));
   }
 });

@@ -2,7 +2,7 @@
 import type { Transport } from '@ganglion/runtime/contract';
 import type { ByteWriter, Form } from '../binary.js';
 import {
-  bytes, checked, count, decode, encode, flag, listOf, oneOf, optional, text,
+  bytes, checked, count, decode, encode, flag, listOf, oneOf, optional, record, text,
 } from '../binary.js';
 import type { MemberChange } from '../contract.js';
 import type { RaftMessage, RaftStatus } from './contract.js';
@@ -116,8 +116,23 @@ const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
   relay: { to: text, via: id, message: oneOf<Relay['message']>(RELAYED) },
 });
 
-export function encodeMessage(message: GroupMessage, to?: ByteWriter): Uint8Array {
-  return encode(messageForm, message, to);
+/** A message as it travels. */
+export interface GroupFrame {
+  /** Of its sender's log (ORIGIN-1). */
+  readonly origin: number;
+  readonly message: GroupMessage;
+}
+
+export const NO_ORIGIN = 0;
+
+const frameForm: Form<GroupFrame> = record({ origin: count, message: messageForm });
+
+export function encodeMessage(
+  message: GroupMessage,
+  to?: ByteWriter,
+  origin: number = NO_ORIGIN,
+): Uint8Array {
+  return encode(frameForm, { origin, message }, to);
 }
 
 /**
@@ -125,11 +140,11 @@ export function encodeMessage(message: GroupMessage, to?: ByteWriter): Uint8Arra
  * @throws RuntimeError RUNTIME_CODEC_MALFORMED for bytes that are no message: a command that no
  *   member could apply is none
  */
-export function decodeMessage(frame: Uint8Array): GroupMessage {
-  const message = decode(messageForm, frame);
-  const content = contentOf(message);
+export function decodeFrame(frame: Uint8Array): GroupFrame {
+  const decoded = decode(frameForm, frame);
+  const content = contentOf(decoded.message);
   if (content.kind === 'submit') for (const each of content.commands) decode(commandForm, each);
-  return message;
+  return decoded;
 }
 
 export function contentOf(message: GroupMessage): Exclude<GroupMessage, Relay> {

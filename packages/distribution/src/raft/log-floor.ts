@@ -13,6 +13,8 @@ import { DistributionError } from '../errors.js';
 import { sealCounts, unsealCounts } from '../sealed.js';
 
 export const FLOOR_LAG_MS = 1_000;
+/** What people are told to do about a log that has lost something. */
+export const AFTER_LOSS = 'join with an empty storage and a new id; a backup has forgotten too';
 
 /** A place in a member's logs, of which each snapshot begins another. */
 export interface LogPlace {
@@ -54,8 +56,7 @@ export class LogFloor {
     if (end.generation > generation || found >= records) return;
     throw new DistributionError('DISTRIBUTION_LOG_CORRUPT',
       `${name}/log-${generation} has ${found} of the ${records} records that were synced, so ` +
-      'this member would forget what it promised: restore it, or join with an empty storage and ' +
-      'a new id');
+      `this member would forget what it promised: ${AFTER_LOSS}`);
   }
 
   /** To the end of the log, one raise after the other. @throws RuntimeError of the storage */

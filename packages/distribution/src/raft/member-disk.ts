@@ -1,24 +1,28 @@
 import type { Storage } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import { sealCounts, unsealCounts } from '../sealed.js';
+import { claim, writeRecord } from './member-record.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
 import { RaftStore } from './raft-store.js';
 
 const NAME = 'raft';
 const BOOT_FILE = `${NAME}/boot`;
-const ID_FILE = `${NAME}/id`;
 
 /** What a member of a group has on its disk, which is its own until `close`. */
 export interface MemberDisk {
   readonly store: RaftStore;
   /** Higher than that of any start before. */
   readonly boot: number;
+  /** The last that was kept before this start. */
+  readonly origin: number;
+  /** Nothing waits for it: a log whose origin is not known takes that of the next entries. */
+  readonly keepOrigin: (origin: number) => void;
   readonly close: () => Promise<void>;
 }
 
 /** @throws DistributionError DISTRIBUTION_STORAGE_IN_USE, DISTRIBUTION_LOG_CORRUPT */
 export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk> {
-  const { id, storage, founders, earlierBoots, beforeSnapshot, timers } = options;
+  const { id, group, storage, founders, earlierBoots, beforeSnapshot, timers } = options;
   const lock = await storage.lock(`${NAME}/lock`);
   if (lock.kind === 'held') {
     throw new DistributionError('DISTRIBUTION_STORAGE_IN_USE',
@@ -26,7 +30,7 @@ export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk
   }
   let opened: RaftStore | undefined;
   try {
-    await claim(storage, id);
+    const { origin } = await claim(storage, id, group);
     // The log comes first, then the boot, then what the log holds: so each proves the one before.
     const hasBoot = await storage.read(BOOT_FILE) !== undefined;
     if (hasBoot && (await storage.list(`${NAME}/log-`)).length === 0)
@@ -36,7 +40,15 @@ export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk
     if (!hasBoot && store.stored.hardState.term > 0)
       throw missing(BOOT_FILE, 'the group would take this start for an earlier one');
     const boot = await nextBoot(storage, earlierBoots);
-    return { store, boot, close: () => store.close().finally(() => lock.release()) };
+    let kept = { origin, written: Promise.resolve() };
+    const keepOrigin = (next: number): void => {
+      if (next === kept.origin) return;
+      const written = writeRecord(storage, { id, group, origin: next }).catch(() => undefined);
+      kept = { origin: next, written };
+    };
+    const close = (): Promise<void> =>
+      kept.written.then(() => store.close()).finally(() => lock.release());
+    return { store, boot, origin, keepOrigin, close };
   } catch (error) {
     await Promise.allSettled([opened?.close()]);
     await lock.release();
@@ -46,15 +58,6 @@ export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk
     const message = `in the storage ${storage.place}, ${error.message}`;
     throw new DistributionError(error.code, message, { cause: error });
   }
-}
-
-/** Under another id, a member's votes and entries would count for two. */
-async function claim(storage: Storage, id: string): Promise<void> {
-  const known = await storage.read(ID_FILE);
-  if (known === undefined) return storage.replace(ID_FILE, new TextEncoder().encode(id));
-  if (Buffer.from(id).equals(known)) return;
-  throw new DistributionError('DISTRIBUTION_STORAGE_IN_USE',
-    `the storage ${storage.place} is that of the member ${Buffer.from(known)}, not of ${id}`);
 }
 
 function missing(file: string, without: string): DistributionError {

@@ -8,7 +8,7 @@ import { RaftMembers } from '../fixtures/raft-members.js';
 import { pack } from '../packed.js';
 import { commandForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
-import { decodeMessage, encodeMessage } from './group-message.js';
+import { decodeFrame, encodeMessage } from './group-message.js';
 import { Reads } from './reads.js';
 import { Submissions } from './submissions.js';
 
@@ -187,7 +187,7 @@ describe('CLUSTER-C7: raft()', () => {
       const send = connection.send.bind(connection);
       connection.send = (frame) => {
         const copy = frame.slice();
-        if (decodeMessage(copy).kind === 'change') repeats.push(() => send(copy));
+        if (decodeFrame(copy).message.kind === 'change') repeats.push(() => send(copy));
         return send(frame);
       };
       return connection;
@@ -319,7 +319,7 @@ describe('CLUSTER-C7: raft()', () => {
     const asked: number[] = [];
     await transport.listen('b', () => ({
       onFrame: (frame) => {
-        const message = decodeMessage(frame);
+        const message = decodeFrame(frame).message;
         if (message.kind === 'read') asked.push(message.read);
       },
       onClose: () => undefined,

@@ -21,7 +21,7 @@ import type { Configuration, Entry, RaftMessage, Snapshot } from './contract.js'
 import { Electorate } from './electorate.js';
 import { commandForm, encodeGroup, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
-import { decodeMessage, encodeMessage, isNotice, submitsOf } from './group-message.js';
+import { isNotice, submitsOf } from './group-message.js';
 import type { Effect } from './group-state.js';
 import { GroupState } from './group-state.js';
 import { HeldLeases } from './held-leases.js';
@@ -29,13 +29,14 @@ import { LeaseWatch } from './lease-watch.js';
 import type { MemberDisk } from './member-disk.js';
 import { nextBoot } from './member-disk.js';
 import { satisfies } from './members.js';
+import { Origin } from './origin.js';
 import { RaftDriver } from './raft-driver.js';
 import { RaftNode } from './raft-node.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
 import { nodeOptionsOf } from './raft-options.js';
 import { Reads } from './reads.js';
 import { Route } from './route.js';
-import { lossBy, scrutinised } from './scrutiny.js';
+import { lossBy } from './scrutiny.js';
 import type { Content } from './submissions.js';
 import { Submissions } from './submissions.js';
 import { Trickle } from './trickle.js';
@@ -75,9 +76,9 @@ export class RaftConsensus implements Consensus {
   #withdrawn: DistributionError | undefined;
   #stopped: DistributionError | undefined;
 
-  constructor(options: ResolvedRaftOptions, { store, boot, close }: MemberDisk) {
+  constructor(options: ResolvedRaftOptions, disk: MemberDisk) {
     const { id, random, transport, clock, timers, silenceMs, addressOf } = options;
-    const { stored } = store;
+    const { store, store: { stored }, boot, close } = disk;
     this.#options = options;
     this.#closeDisk = close;
     this.#boot = boot;
@@ -93,9 +94,11 @@ export class RaftConsensus implements Consensus {
     this.#configuration = stored.snapshot.configuration;
     this.#node = new RaftNode(nodeOptionsOf(options), stored);
     this.#announcements = new Announcements(this.#node, timers, () => this.#work());
+    const origin = new Origin(options, this.#node, disk);
     this.#links = new MessageLinks<GroupMessage>({
-      transport, clock, timers, silenceMs, addressOf, encode: encodeMessage,
-      decode: (frame) => scrutinised(decodeMessage(frame), this.#node),
+      transport, clock, timers, silenceMs, addressOf,
+      encode: (message, to) => origin.encode(message, to),
+      decode: (frame) => origin.decode(frame),
       receive: (message) => this.#receive(message),
       notices: { pauseMs: options.tickMs, to: (peer) => this.#route.noticeTo(peer), is: isNotice },
     });
@@ -252,7 +255,8 @@ export class RaftConsensus implements Consensus {
       if (leader !== undefined && isFree) this.#pass(leader, this.#submissions.due(leader));
       const read = this.#reads.take();
       if (read !== undefined) this.#route.read(read, false);
-      if (this.#route.isUnfed) this.#route.fetch(this.members(), this.#isWaiting);
+      const awaitsLog = this.#submissions.isWaiting || this.#reads.awaitsLog;
+      if (this.#route.isUnfed) this.#route.fetch(this.members(), this.#isWaiting, awaitsLog);
       this.#driver.work();
     });
   }

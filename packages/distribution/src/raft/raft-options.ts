@@ -22,6 +22,17 @@ export interface RaftOptions {
    * their log begins with it. Empty on one that joins (CLUSTER-C1).
    */
   readonly founders: readonly string[];
+  /**
+   * Tells groups apart whose founders have the same ids; the same on all members and in each start.
+   * A storage of another group is refused.
+   * @default ''
+   */
+  readonly group?: string;
+  /**
+   * Told once, in one sentence, that a node of another group sends to this member. Must not throw.
+   * @default nobody is
+   */
+  readonly warn?: (text: string) => void;
   /** Keeps log and snapshots under `raft/`. One process at a time. */
   readonly storage: Storage;
   /**
@@ -138,6 +149,8 @@ type Limits = Omit<
 >;
 
 export const raftDefaults: Readonly<Required<Limits>> = Object.freeze({
+  group: '',
+  warn: () => undefined,
   tickMs: 50,
   silenceMs: 3_000,
   leaseMs: 10_000,
@@ -188,6 +201,7 @@ export function resolveRaftOptions(options: RaftOptions): ResolvedRaftOptions {
   const { tickMs, commandBytesMax } = resolved;
   requireText('id', resolved.id, 128);
   requireFounders(resolved.founders);
+  if (resolved.group !== '') requireText('group', resolved.group, 128);
   requireInteger('tickMs', tickMs, { min: 1, max: 60_000 });
   requireInteger('silenceMs', resolved.silenceMs, { min: 2 * BEAT_MS, max: 2 ** 31 });
   requireInteger('leaseMs', resolved.leaseMs, { min: LEASE_TICKS_MIN * tickMs, max: 2 ** 31 });

@@ -324,3 +324,27 @@ it('saves and copies more entries at once than may wait for a sync', async () =>
   const indices = (await open(storage)).stored.entries.map(({ index }) => index);
   expect(indices).toEqual(Array.from({ length: 22 }, (_, at) => at + 2));
 });
+
+it('leaves alone a copy that somebody has put beside its log', async () => {
+  const storage = memoryStorage();
+  await (await open(storage)).close();
+  await storage.replace('raft/log-0.bak', data('a copy'));
+  const store = await open(storage);
+  for (const step of STEPS) await step(store);
+  expect(await storage.list('raft/log-')).toEqual(['raft/log-0.bak', 'raft/log-2']);
+});
+
+it('refuses a storage that reads fewer records than its log has', async () => {
+  const storage = memoryStorage();
+  const store = await open(storage);
+  await STEPS[0](store);
+  await store.close();
+  const log = await storage.openLog('raft/log-0');
+  const read = log.read.bind(log);
+  log.read = () => read(log.length);
+  vi.spyOn(storage, 'openLog').mockResolvedValue(log);
+  await expect(open(storage)).rejects.toMatchObject({
+    code: 'DISTRIBUTION_LOG_CORRUPT',
+    message: 'raft/log-0 has 2 records, and the storage has read 0',
+  });
+});

@@ -105,7 +105,7 @@ export class RaftStore {
       ? { log: 0, snapshot: founding }
       : readFile(name, file);
     const own = logName(name, generation);
-    const logs = await storage.list(`${name}/log-`);
+    const logs = await logsIn(storage, name);
     if (!logs.includes(own) && (file !== undefined || logs.length > 0)) {
       const lost = file === undefined ? `${name}/snapshot` : own;
       const message = `${lost} is missing: without it this member would forget what it promised`;
@@ -116,7 +116,15 @@ export class RaftStore {
     const store = new RaftStore(options, log, generation, state);
     try {
       await store.#floor.require(store.#end);
-      for await (const { bytes } of log.read()) store.#note(decode(recordForm, bytes));
+      let records = 0;
+      for await (const { bytes } of log.read()) {
+        store.#note(decode(recordForm, bytes));
+        records += 1;
+      }
+      if (records !== log.length) {
+        throw new DistributionError('DISTRIBUTION_LOG_CORRUPT',
+          `${own} has ${log.length} records, and the storage has read ${records}`);
+      }
       await store.#removeOthers();
       if (log.length > 0) store.#floor.raiseLater();
     } catch (error) {
@@ -231,13 +239,18 @@ export class RaftStore {
 
   async #removeOthers(): Promise<void> {
     const own = logName(this.#name, this.#generation);
-    const logs = await this.#storage.list(`${this.#name}/log-`);
+    const logs = await logsIn(this.#storage, this.#name);
     for (const log of logs) if (log !== own) await this.#storage.remove(log);
   }
 }
 
 function logName(name: string, generation: number): string {
   return `${name}/log-${generation}`;
+}
+
+/** Not a copy that somebody has put beside them. */
+async function logsIn(storage: Storage, name: string): Promise<readonly string[]> {
+  return (await storage.list(`${name}/log-`)).filter((log) => /\/log-\d+$/.test(log));
 }
 
 /** All of `fileForm` but the snapshot's data, which come last, after their length. */

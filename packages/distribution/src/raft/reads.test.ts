@@ -70,3 +70,15 @@ it('READS-2: the latest read is repeated when the oldest is due, and confirms th
   for (const read of [13, 12]) reads.confirm(read, 0, 0);
   expect([resolved, reads.size]).toEqual([[0, 1, 2], 13]);
 });
+
+it('SOURCE-4: a read awaits the log from the word of the leader until that is applied', () => {
+  const reads = new Reads(0, 9);
+  const seen = [reads.awaitsLog];
+  reads.add({ resolve: () => undefined, reject: () => undefined });
+  const read = reads.take() ?? 0;
+  seen.push(reads.awaitsLog);
+  reads.confirm(read, 5, 4);
+  seen.push(reads.awaitsLog);
+  reads.settle(5);
+  expect([...seen, reads.awaitsLog]).toEqual([false, false, true, false]);
+});

@@ -52,6 +52,11 @@ export class Reads {
     return this.#calls;
   }
 
+  /** Whether one has the leader's word, and waits until that much is applied. */
+  get awaitsLog(): boolean {
+    return this.#reads.has(this.#confirmed);
+  }
+
   /**
    * The read to repeat now: for another leader, otherwise after pauses that double, since each
    * costs a leader that may only be slow a round of heartbeats. The oldest sets the time (READS-2).

@@ -125,3 +125,25 @@ it('a leader keeps the ways back of 4,096 nodes at most', () => {
   });
   expect(firstHops.indexOf('n0')).toBe(4_096);
 });
+
+it.for([
+  ['goes to another', true, [], false],
+  ['stays on a detour', false, [], true],
+  ['stays after entries', true, [{ index: 1, term: 1, kind: 'empty' }], true],
+  ['stays after a snapshot', true, SNAPSHOT, true],
+] as const)('SOURCE-4: a node whose calls wait %s', ([, isConnected, news, isKept]) => {
+  const asked: string[] = [];
+  const status = { role: 'observer', term: 1, leader: 'a', committed: 0, lastIndex: 0 } as const;
+  const route = new Route(
+    { id: 'own', random: seededRandom(1), contacts: () => ['a', 'b'] },
+    { status, fetch: (from) => void asked.push(from), read: () => undefined },
+    { send: () => undefined, isConnected: () => isConnected },
+  );
+  route.fetch(['a', 'b'], true, true);
+  route.hear({
+    kind: 'fetched', from: asked[0], to: 'own', term: 1, leader: 'a', committed: 1,
+    ...('data' in news ? { snapshot: news, entries: [] } : { snapshot: undefined, entries: news }),
+  }, undefined);
+  route.fetch(['a', 'b'], true, true);
+  expect([asked.length, asked[1] === asked[0]]).toEqual([2, isKept]);
+});

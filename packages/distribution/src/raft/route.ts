@@ -102,8 +102,8 @@ export class Route {
   }
 
   /** Asks for the log, if it is time. @see Source.next */
-  fetch(members: readonly string[], isWaiting: boolean): void {
-    const source = this.#source.next(members, isWaiting);
+  fetch(members: readonly string[], isWaiting: boolean, awaitsLog = false): void {
+    const source = this.#source.next(members, isWaiting, awaitsLog);
     if (source === undefined) return;
     this.#askedIndex = this.#node.status.committed;
     this.#node.fetch(source, isWaiting);
@@ -172,6 +172,9 @@ export class Route {
     const isEarlier = ((snapshot ?? entries[0])?.index ?? Infinity) <= this.#askedIndex;
     if (isEarlier) this.#source.delayed(from);
     else this.#source.answered(from, leader !== undefined, committed > this.#node.status.committed);
+    // On a detour the calls go by that node, and would be lost with it.
+    if (snapshot === undefined && entries.length === 0 && this.#isDirect)
+      this.#source.hadNothing(from);
     const isGuide = leader !== undefined && leader !== this.#id;
     this.#guide = isGuide ? { via: from, leader, ticks: 0 } : undefined;
   }

@@ -15,6 +15,7 @@ import type { Entry, RaftMessage, Snapshot } from './contract.js';
 import { commandForm, savedGroupForm } from './forms.js';
 import type { GroupMessage } from './group-message.js';
 import { contentOf } from './group-message.js';
+import { AFTER_LOSS } from './log-floor.js';
 import { isLeaders } from './messages.js';
 import type { MessageOf } from './messages.js';
 import type { RaftNode } from './raft-node.js';
@@ -34,7 +35,7 @@ export function lossBy(message: RaftMessage, node: RaftNode): DistributionError 
   if (!isBeyond(message, node)) return undefined;
   return new DistributionError('DISTRIBUTION_LOG_CORRUPT',
     `the log of ${node.id} ends at entry ${node.log.lastIndex}, and ${message.from} says that it ` +
-    `had ${message.committed}: restore it, or join with an empty storage and a new id`);
+    `had ${message.committed}: ${AFTER_LOSS}`);
 }
 
 /** A leader names as committed only what the follower has acknowledged. */

@@ -118,3 +118,20 @@ it('waits while the question is behind other bytes for who was asked, and for no
   });
   expect(asked).toEqual([undefined, undefined, 'a']);
 });
+
+it.each([
+  ['before and after', true, true, false],
+  ['before', true, false, true],
+  ['after', false, true, true],
+])('SOURCE-4: no news while entries are awaited %s', (_when, before, after, isKept) => {
+  const { source, pass } = sourceOf(['a', 'b']);
+  const first = source.next(MEMBERS, true, before) ?? '';
+  source.answered(first, true, false);
+  source.hadNothing(first);
+  pass(5);
+  const second = source.next(MEMBERS, true, after) ?? '';
+  expect(second === first).toBe(isKept);
+  source.answered(second, true, false);
+  source.hadNothing('c');
+  expect(source.next(MEMBERS, true, true)).toBe(second);
+});

@@ -24,6 +24,8 @@ export interface SourceParts {
  *   while bytes of a leader come: that is about to bring the same.
  * SOURCE-3: bytes that turn out to be another message count for nothing. A steady flow of those
  *   would keep a lost question from being repeated.
+ * SOURCE-4: who has nothing new for as long as entries are awaited may lag itself, as behind a
+ *   narrow line. Another is asked then.
  */
 export class Source {
   readonly #parts: SourceParts;
@@ -39,6 +41,8 @@ export class Source {
   #unfedTicks = 0;
   /** Answers since one knew a leader. */
   #unled = 0;
+  /** For entries, since the last question (SOURCE-4). */
+  #wait: 'none' | 'begun' | 'inVain' = 'none';
 
   constructor(parts: SourceParts) {
     this.#parts = parts;
@@ -53,9 +57,10 @@ export class Source {
   /**
    * Whom to ask now, if it is time; the same node as long as it answers and knows a leader.
    * @param members of the group; others are asked where none of these is known, and by SOURCE-1
-   * @param isWaiting there are calls that wait for the log
+   * @param isWaiting there are calls that wait
+   * @param awaitsLog some of them for entries, and not only for the leader's word
    */
-  next(members: readonly string[], isWaiting: boolean): string | undefined {
+  next(members: readonly string[], isWaiting: boolean, awaitsLog = false): string | undefined {
     const isDue = this.#isAnswered
       ? isWaiting || this.#hasMore || this.#ticks >= PAUSE_TICKS
       : Math.min(this.#ticks, this.#quietTicks) >= PATIENCE_TICKS;
@@ -66,12 +71,14 @@ export class Source {
     const isInDoubt = this.#unled > 0 && this.#unled % UNLED_MAX === 0;
     const choice = knownMembers.length > 0 && !isInDoubt ? knownMembers : known;
     if (choice.length === 0) return undefined;
-    const isKept = this.#isAnswered && this.#asked !== undefined && choice.includes(this.#asked);
+    const isUseful = this.#isAnswered && !(awaitsLog && this.#wait === 'inVain');
+    const isKept = isUseful && this.#asked !== undefined && choice.includes(this.#asked);
     if (!isKept) {
       const others = choice.length > 1 ? choice.filter((id) => id !== this.#asked) : choice;
       this.#asked = others[this.#parts.random.below(others.length)];
     }
     this.#isAnswered = false;
+    this.#wait = awaitsLog ? 'begun' : 'none';
     this.#ticks = 0;
     return this.#asked;
   }
@@ -102,6 +109,11 @@ export class Source {
     this.#hasMore = hasMore;
     this.#unled = isLed ? 0 : this.#unled + 1;
     if (!isLed) this.#asked = undefined;
+  }
+
+  /** The answer of a node had nothing new, and another would do as well. */
+  hadNothing(from: string): void {
+    if (from === this.#asked && this.#wait === 'begun') this.#wait = 'inVain';
   }
 
   /** No leader tells a member of its removal: who waits for anything asks the others. */

@@ -125,8 +125,10 @@ describe('CLUSTER-C9: the simulation of clusters', { tags: 'long' }, () => {
       await save.call(this, of).catch(() => undefined);
     });
     const found: string[] = [];
+    // It takes a crash after such a write: so one seed in thirty finds it, else one in 150.
+    const options = { nodes: 3, windows: 2, faults: ['crash'], programs: [storeProgram] } as const;
     for (let seed = 1; seed <= TRIES && found.length === 0; seed += 1)
-      found.push(...(await simulateCluster({ seed, nodes: 3, windows: 2 })).violations);
+      found.push(...(await simulateCluster({ seed, ...options })).violations);
     expect(found).not.toEqual([]);
   });
 

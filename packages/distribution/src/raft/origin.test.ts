@@ -1,0 +1,137 @@
+import { memoryStorage, seededRandom } from '@ganglion/runtime';
+import { SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
+import { expect, it, onTestFinished } from 'vitest';
+import type { Consensus } from '../contract.js';
+import { RaftMembers } from '../fixtures/raft-members.js';
+import type { RaftOptions } from './raft-options.js';
+
+/** Members without founders, in virtual time. */
+function scene() {
+  const time = virtualTime();
+  const { clock, timers } = time;
+  const network = new SimulatedNetwork({ timers, random: seededRandom(1), delayMsMax: 1 });
+  const warnings: string[] = [];
+  const members = new RaftMembers({
+    founders: [], clock, timers, transport: network.transport('here'),
+    warn: (text) => void warnings.push(text),
+  });
+  onTestFinished(() => members.stopAll());
+  const pass = async <T>(call: Promise<T>): Promise<T> => {
+    await time.run(5_000);
+    return Promise.race([call, Promise.reject<T>(new Error('it has not ended in 5 s'))]);
+  };
+  return {
+    members, warnings, time,
+    restart: (id: string, options: Partial<RaftOptions> = {}) =>
+      members.stop(id).then(() => members.start(id, options)),
+    put: (member: Consensus, word: string) => pass(member.propose(Buffer.from(word))),
+    add: (member: Consensus, add: string) => pass(member.changeMembers({ add })),
+    wordsOf: async (member: Consensus): Promise<readonly string[]> => {
+      await pass(member.read());
+      const words: string[] = [];
+      for await (const { index, command } of member.committed(1)) {
+        words.push(Buffer.from(command).toString());
+        if (index === member.status().committedIndex) break;
+      }
+      return words;
+    },
+  };
+}
+
+it('ORIGIN-1: a member that has founded a group takes nothing of another', async () => {
+  const { members, warnings, restart, put, add, wordsOf } = scene();
+  let a = await members.start('a', { founders: ['a'] });
+  let b = await members.start('b', { founders: ['b'] });
+  await put(a, 'first of a');
+  await put(b, 'first of b');
+  await add(a, 'b');
+  expect(warnings).toEqual(['a is of a group with other founders than that of b, and is ' +
+    'refused: a member joins with an empty storage and no founders']);
+  // Each start has a higher term, so that each of the two would follow the other at some time.
+  for (const word of ['second', 'third']) await put((a = await restart('a')), word);
+  await put((b = await restart('b')), 'second of b');
+  expect(await wordsOf(a)).toEqual(['first of a', 'second', 'third']);
+  expect(await wordsOf(b)).toEqual(['first of b', 'second of b']);
+});
+
+it('ORIGIN-1: groups with founders of the same ids differ by their names', async () => {
+  const { members, warnings, put, add } = scene();
+  const staging = await members.start('a', { founders: ['a'], group: 'staging' });
+  await members.start('b', { group: 'staging' });
+  await add(staging, 'b');
+  await members.stop('a');
+  const live = await members.start('a', { founders: ['a'], storage: memoryStorage() });
+  await put(live, 'first');
+  expect(warnings).toEqual([]);
+  await add(live, 'b');
+  expect(warnings).toHaveLength(1);
+});
+
+it.for([
+  ['entries', {}],
+  ['a snapshot', { snapshotEntries: 1, trailingEntries: 0 }],
+] as const)('ORIGIN-2: who has joined by %s keeps that origin', async ([, options]) => {
+  const { members, warnings, restart, put, add } = scene();
+  const a = await members.start('a', { founders: ['a'], ...options });
+  await put(a, 'first');
+  await members.start('b');
+  await add(a, 'b');
+  await members.stop('a');
+  await restart('b');
+  await add(await members.start('c', { founders: ['c'] }), 'b');
+  expect(warnings).toEqual([expect.stringMatching(/^c is of a group with other founders/)]);
+});
+
+it('ORIGIN-2: so does an observer', async () => {
+  const { members, warnings, put, add } = scene();
+  await members.start('a', { founders: ['a'] });
+  await put(await members.start('b', { contacts: () => ['a'] }), 'first');
+  await members.stop('a');
+  await add(await members.start('c', { founders: ['c'] }), 'b');
+  expect(warnings).toEqual([expect.stringMatching(/^c is of a group with other founders/)]);
+});
+
+it('ORIGIN-2: an empty log fits, whatever its founders are', async () => {
+  const { members, warnings, restart, put, add, wordsOf } = scene();
+  const a = await members.start('a', { founders: ['a'] });
+  await put(a, 'first');
+  await members.start('b', { founders: ['a', 'b'] });
+  await add(a, 'b');
+  expect(await wordsOf(await restart('b', { founders: ['a', 'b'] }))).toEqual(['first']);
+  expect(warnings).toEqual([]);
+});
+
+it('founders in another order have the same origin', async () => {
+  const { members, warnings, time, wordsOf, put } = scene();
+  const storages = [memoryStorage(), memoryStorage()];
+  const a = await members.start('a', { founders: ['a', 'b'], storage: storages[0] });
+  await members.start('b', { founders: ['b', 'a'], storage: storages[1] });
+  await put(a, 'first');
+  await members.stopAll();
+  // As an earlier version has left them.
+  for (const [at, id] of ['a', 'b'].entries())
+    await storages[at].replace('raft/id', Buffer.from(id));
+  await members.start('a', { founders: ['a', 'b'], storage: storages[0] });
+  const b = await members.start('b', { founders: ['b', 'a'], storage: storages[1] });
+  await time.run(1_000);
+  expect([await wordsOf(b), warnings]).toEqual([['first'], []]);
+});
+
+it('refuses the storage of another group', async () => {
+  const { members, restart } = scene();
+  await members.start('a', { founders: ['a'], group: 'staging' });
+  await expect(restart('a', { group: 'live' })).rejects.toMatchObject({
+    code: 'DISTRIBUTION_STORAGE_IN_USE',
+    message: 'the log in the storage memory is that of the group "staging", not of "live"',
+  });
+});
+
+it.for(['', 'b\0'])('names a raft/id that holds %j as damaged', async (contents) => {
+  const { members } = scene();
+  const storage = memoryStorage();
+  await storage.replace('raft/id', Buffer.from(contents));
+  await expect(members.start('b', { storage })).rejects.toMatchObject({
+    code: 'DISTRIBUTION_LOG_CORRUPT',
+    message: 'in the storage memory, raft/id is not what a Raft node writes',
+  });
+});

@@ -161,6 +161,20 @@ test.for(['init', 'terminate'])('LAST-ENDS-1: who hangs in its %s is killed', as
   const text = 'the system stops, and it did not end within 5000 ms';
   expect([heard, b.exits]).toMatchObject([['killed'], [{ reason: 'killed', text }]]);
   expect(await asked).toMatchObject({ code: 'ACTORS_EXITED' });
+  await pass(nodes, 3_000, 100);
+  expect(b.events).toEqual([]);
+});
+
+test('LAST-ENDS-1: an actor that is started during a stop has its own 5 s', async () => {
+  const { nodes, b } = scene();
+  endShelf = () => b.time.timers.sleep(3_000);
+  b.spawn(0, Shelf);
+  await nodes.settle();
+  b.stop();
+  await pass(nodes, 100, 10);
+  b.spawn(0, Shelf);
+  await pass(nodes, 6_100, 50);
+  expect(b.exits).toMatchObject([{ reason: 'shutdown' }, { reason: 'shutdown' }]);
 });
 
 test('SHUTDOWN-5: other exits are told in a leave, and all to its own node', async () => {

@@ -3,6 +3,11 @@ import { SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Consensus } from '../contract.js';
 import { RaftMembers } from '../fixtures/raft-members.js';
+import { encodeGroup } from './forms.js';
+import type { GroupMessage } from './group-message.js';
+import { encodeMessage, NO_ORIGIN } from './group-message.js';
+import { GroupState } from './group-state.js';
+import { claim } from './member-record.js';
 import type { RaftOptions } from './raft-options.js';
 
 /** Members without founders, in virtual time. */
@@ -21,7 +26,7 @@ function scene() {
     return Promise.race([call, Promise.reject<T>(new Error('it has not ended in 5 s'))]);
   };
   return {
-    members, warnings, time,
+    members, warnings, time, network,
     restart: (id: string, options: Partial<RaftOptions> = {}) =>
       members.stop(id).then(() => members.start(id, options)),
     put: (member: Consensus, word: string) => pass(member.propose(Buffer.from(word))),
@@ -99,6 +104,51 @@ it('ORIGIN-2: an empty log fits, whatever its founders are', async () => {
   await add(a, 'b');
   expect(await wordsOf(await restart('b', { founders: ['a', 'b'] }))).toEqual(['first']);
   expect(warnings).toEqual([]);
+});
+
+const FROM_A = { from: 'a', to: 'b', term: 1 } as const;
+const SNAPSHOT: GroupMessage = {
+  ...FROM_A,
+  kind: 'snapshot',
+  snapshot: {
+    index: 1, term: 1, configuration: { voters: ['a'], outgoing: [], learners: ['b'] },
+    data: encodeGroup({ state: new GroupState().save(), length: 0, retained: [] }),
+  },
+};
+
+it.for<[string, GroupMessage, number]>([
+  ['a snapshot', SNAPSHOT, 7],
+  ['one for another node', { ...SNAPSHOT, to: 'c' }, NO_ORIGIN],
+  ['a heartbeat', { ...FROM_A, kind: 'heartbeat', committed: 0, round: 1 }, NO_ORIGIN],
+])('ORIGIN-2: what %s leaves on the disk of an empty log', async ([, message, origin]) => {
+  const { members, time, network } = scene();
+  const storage = memoryStorage();
+  await members.start('b', { storage });
+  const replace = storage.replace.bind(storage);
+  const disk = Promise.withResolvers<void>();
+  storage.replace = async (name, bytes) => {
+    if (name === 'raft/id') await disk.promise;
+    await replace(name, bytes);
+  };
+  const handler = { onFrame: () => undefined, onClose: () => undefined };
+  void network.transport('a').connect('b', handler)
+    .then((connection) => connection.send(encodeMessage(message, undefined, 7)));
+  await time.run(100);
+  const kept = members.stop('b').then(() => claim(storage, 'b', ''));
+  await time.run(100);
+  disk.resolve();
+  expect(await kept).toMatchObject({ origin });
+});
+
+it('ORIGIN-2: founders may be corrected as long as the log is empty', async () => {
+  const { members, restart, put } = scene();
+  const storages = [memoryStorage(), memoryStorage()];
+  await members.start('a', { founders: ['a', 'a typo'], storage: storages[0] });
+  await put(await restart('a', { founders: ['a'], storage: storages[0] }), 'first');
+  await restart('a', { founders: ['a'], storage: storages[1] });
+  await members.stopAll();
+  const [corrected, right] = await Promise.all(storages.map((storage) => claim(storage, 'a', '')));
+  expect(corrected).toEqual(right);
 });
 
 it('founders in another order have the same origin', async () => {

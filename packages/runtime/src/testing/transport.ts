@@ -285,7 +285,7 @@ const closeCases: readonly ConformanceCase<TransportSubject>[] = [
       const client = await scene.connect();
       await assert.rejects(scene.connect(), (error: Error) => {
         assert.equal(codeOf(error), 'RUNTIME_CONNECTION_REFUSED');
-        assert.ok(!isAbsence(error), 'TRANSPORT-5: its cause does not say that nobody listens');
+        assert.ok(!isAbsence(error), 'TRANSPORT-5: its cause must not say that nobody listens');
         return true;
       });
       client.send('first');
@@ -308,7 +308,7 @@ const addressCases: readonly ConformanceCase<TransportSubject>[] = [
       const peer = new Peer();
       await assert.rejects(subject.create(LIMITS).connect(address, peer), (error: Error) => {
         assert.equal(codeOf(error), 'RUNTIME_CONNECTION_REFUSED');
-        assert.ok(isAbsence(error), 'TRANSPORT-5: its cause has a code such as ECONNREFUSED');
+        assert.ok(isAbsence(error), 'TRANSPORT-5: its cause needs a code such as ECONNREFUSED');
         assert.ok(error.message.includes(address), error.message);
         assert.equal(error.message.includes('\n'), false);
         return true;

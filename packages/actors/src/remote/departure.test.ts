@@ -108,37 +108,16 @@ test('SHUTDOWN-5: so does a node that joins meanwhile', async () => {
   expect(heard).toEqual(['nodeLost']);
 });
 
-test.for(['leave', 'stop'] as const)('SHUTDOWN-6: a free name is not told in a %s', async (how) => {
+test('a terminate may look for a name on another node that leaves', async () => {
   const { nodes, a, b } = scene();
-  const own = b.supervise('Own', supervisor({ children: [child('s', Shelf), child('t', Shelf)] }));
-  b.main.names.register('taken', (await settled(nodes, own)).ref('s'));
-  endShelf = () => b.time.timers.sleep(100);
-  void b[how]();
-  await pass(nodes, 20);
-  const free = [a, b].map((system) => system.actorOn('b', 'free', Shelf));
-  a.spawn(0, Shelf).tell.watch({ other: free[0] });
-  expect(await settled(nodes, a.actorOn('b', 'taken', Shelf).ask.count())).toBe(0);
-  expect(free.map(({ alive }) => alive)).toEqual([true, false]);
-  await pass(nodes, 300);
-  if (how === 'stop') nodes.change('b', 'gone');
+  for (const system of [a, b]) system.spawn(0, Shelf);
   await nodes.settle();
-  expect(heard).toEqual(['nodeLost']);
-});
-
-test('SHUTDOWN-6: a node starts actors for others until its own have ended', async () => {
-  const { nodes, a, b } = scene();
-  b.spawn(0, Writer, { shelf: b.actorInCluster('nobody', Shelf), asks: false });
-  b.spawn(0, Shelf);
-  await nodes.settle();
-  endShelf = () => b.time.timers.sleep(50);
-  void b.leave();
-  await pass(nodes, 20);
-  expect(await settled(nodes, a.spawnOn('b', Shelf).ask.count())).toBe(0);
-  await pass(nodes, 200);
-  const started = (startShelf = vi.fn<() => undefined>());
-  const late = a.spawnOn('b', Shelf);
-  await pass(nodes, 5_000, 50);
-  expect([started.mock.calls.length, late.alive]).toEqual([0, false]);
+  const others = [[a, 'b'], [b, 'a']] as const;
+  endShelf = () => a.time.timers.sleep(20).then(() => Promise.all(others.map(([own, other]) =>
+    own.actorOn(other, 'free', Shelf).ask.count().catch(() => void heard.push('free'))))).then();
+  for (const system of [a, b]) void system.leave();
+  await pass(nodes, 100);
+  expect(heard).toHaveLength(4);
 });
 
 const hang = (): Promise<void> => new Promise(String);

@@ -10,9 +10,6 @@
  *   its load. Nothing waits for that: one of them may just have died.
  * SHUTDOWN-5: they hear of a shutdown in the stop of a leave as of `nodeLost`. A supervisor would
  *   else take an actor that is linked to it for done.
- * SHUTDOWN-6: once its actors shut down, a node tells no other that a name is free; once they have
- *   ended it starts none. Such requests end with the node, as those to a lost one do: a refusal at
- *   once would have supervisors use up their restarts before it can be back.
  */
 import { indexOfId } from '../actor-id.js';
 import type { ClusterSeat } from '../contract/cluster.js';
@@ -34,7 +31,6 @@ import type { StandIn } from './peer.js';
 import type { Peers } from './peers.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 import type { Reception } from './reception.js';
-import type { Requests } from './requests.js';
 import type { StandIns } from './stand-ins.js';
 import { until } from './until.js';
 
@@ -54,7 +50,6 @@ export interface DepartureParts {
   readonly outgoing: OutgoingMail;
   readonly incoming: IncomingMail;
   readonly reception: Reception;
-  readonly requests: Requests;
   readonly letters: Letters;
   readonly handOns: HandOns;
   readonly clusterActors: ClusterActors;
@@ -87,20 +82,18 @@ export class Departure {
 
   /** Hands the shards over. A leave under way gets time first: it may have the only vote. */
   async beginStop(): Promise<void> {
-    const { thread, peers, requests, clusterActors } = this.#parts;
+    const { thread, peers, clusterActors } = this.#parts;
     this.#announce();
     await new Promise<void>((resolve) => {
       const limit = thread.timers.after(LEAVE_GRACE_MS, resolve);
       void this.#handingOver.then(() => limit.cancel()).then(resolve);
     });
     await clusterActors.shards.leave();
-    requests.withhold(FrameKind.find);
     if (this.#isLeaving) peers.tellShutdownsAs('nodeLost');
   }
 
   /** Before the workers end: what they would not handle any more goes back (DRAIN-3). */
   refuseMail(): void {
-    this.#parts.requests.withhold(FrameKind.spawn);
     this.#parts.incoming.close((own) => this.#isLeaving && this.#isPassedOn(own));
   }
 

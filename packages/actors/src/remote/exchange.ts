@@ -117,7 +117,7 @@ export class Exchange {
     const strangers = (this.#strangers = new Strangers({ thread, peers, standIns, ...lives }));
     const handOns = (this.#handOns = new HandOns({ border, peers, standIns, strangers, ...lives }));
     const requests = (this.#requests = new Requests({
-      ...parts, self: peers.self, border, shapes, tethers, watches,
+      ...parts, border, shapes, tethers, watches,
       open: (peer, text, behaviour) =>
         this.clusterActors.shards.open(peer, ...keyOf(text), behaviour),
     }));
@@ -137,7 +137,7 @@ export class Exchange {
     }));
     this.departure = new Departure({
       thread, seat, peers, standIns, ready, outgoing, incoming, handOns, clusterActors,
-      reception, requests, letters,
+      reception, letters,
     });
     for (const neighbour of seat.neighbours()) this.#changed(neighbour);
     seat.take({

@@ -30,8 +30,6 @@ const { argsBlock, argsBytes } = ActorBlock.plain;
 
 export interface RequestsParts {
   readonly thread: ActorThread;
-  /** This node. */
-  readonly self: Peer;
   readonly border: Border;
   readonly shapes: Shapes;
   readonly tethers: Tethers;
@@ -48,8 +46,6 @@ export class Requests {
   readonly #pending = new Map<number, StandIn>();
   /** The same the other way round: a stand-in waits for one answer at a time. */
   readonly #numbers = new Map<StandIn, number>();
-  /** Kinds of frames. */
-  readonly #withheld = new Set<number>();
   #last = 0;
 
   constructor(parts: RequestsParts) {
@@ -119,15 +115,8 @@ export class Requests {
     for (const standIn of this.#pending.values()) if (standIn.peer === peer) this.forget(standIn);
   }
 
-  /** Other nodes get no answer to a `spawn` any more, or to a `find` in vain (SHUTDOWN-6). */
-  withhold(kind: typeof FrameKind.spawn | typeof FrameKind.find): void {
-    this.#withheld.add(kind);
-  }
-
   /** Starts or finds an actor for another node, and answers. @returns the actor */
   serve(peer: Peer, frame: Frame): IdWords | undefined {
-    const isWithheld = this.#withheld.has(frame.kind) && peer !== this.#parts.self;
-    if (isWithheld && frame.kind === FrameKind.spawn) return undefined;
     const behaviour = peer.behaviours.get(frame.detail);
     if (behaviour === undefined) {
       this.#miss(peer, frame, 'behaviourUnknown', 'the node has another version of its behaviour');
@@ -137,11 +126,12 @@ export class Requests {
       const found = frame.kind === FrameKind.spawn
         ? this.#start(peer, frame, behaviour)
         : this.#find(peer, frame, behaviour);
-      if (found !== undefined) {
+      if (found === undefined) this.#miss(peer, frame, 'noActor', 'no actor has the name');
+      else {
         const { low, high } = this.#parts.border.idHere(found);
         const detail = frame.kind === FrameKind.spawn ? 1 : 0;
         peer.send(FrameKind.found, { low, high, number: frame.number, detail });
-      } else if (!isWithheld) this.#miss(peer, frame, 'noActor', 'no actor has the name');
+      }
       return found;
     } catch (error) {
       const isOther = error instanceof ActorsError && error.code === 'ACTORS_BEHAVIOUR_UNKNOWN';

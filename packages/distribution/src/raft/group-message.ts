@@ -116,23 +116,31 @@ const messageForm: Form<GroupMessage> = oneOf<GroupMessage>({
   relay: { to: text, via: id, message: oneOf<Relay['message']>(RELAYED) },
 });
 
-/** A message as it travels. */
-export interface GroupFrame {
-  /** Of its sender's log (ORIGIN-1). */
+/** What a frame says of its sender (origin.ts). */
+export interface Descent {
+  /** A hash of its group's name. */
+  readonly group: number;
+  /** Of its log. */
   readonly origin: number;
+}
+
+/** A message as it travels. */
+export interface GroupFrame extends Descent {
   readonly message: GroupMessage;
 }
 
-export const NO_ORIGIN = 0;
+/** For a group without a name, and a log without an origin. */
+export const NONE = 0;
 
-const frameForm: Form<GroupFrame> = record({ origin: count, message: messageForm });
+const NO_DESCENT: Descent = Object.freeze({ group: NONE, origin: NONE });
+const frameForm: Form<GroupFrame> = record({ group: count, origin: count, message: messageForm });
 
 export function encodeMessage(
   message: GroupMessage,
   to?: ByteWriter,
-  origin: number = NO_ORIGIN,
+  { group, origin }: Descent = NO_DESCENT,
 ): Uint8Array {
-  return encode(frameForm, { origin, message }, to);
+  return encode(frameForm, { group, origin, message }, to);
 }
 
 /**

@@ -15,7 +15,7 @@ export interface MemberDisk {
   readonly boot: number;
   /** The last that was kept before this start. */
   readonly origin: number;
-  /** Nothing waits for it: a log whose origin is not known takes that of the next entries. */
+  /** It is on disk before the store's next save. */
   readonly keepOrigin: (origin: number) => void;
   readonly close: () => Promise<void>;
 }
@@ -40,14 +40,12 @@ export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk
     if (!hasBoot && store.stored.hardState.term > 0)
       throw missing(BOOT_FILE, 'the group would take this start for an earlier one');
     const boot = await nextBoot(storage, earlierBoots);
-    let kept = { origin, written: Promise.resolve() };
+    let kept = origin;
     const keepOrigin = (next: number): void => {
-      if (next === kept.origin) return;
-      const written = writeRecord(storage, { id, group, origin: next }).catch(() => undefined);
-      kept = { origin: next, written };
+      if (next !== kept) store.waitFor(writeRecord(storage, { id, group, origin: next }));
+      kept = next;
     };
-    const close = (): Promise<void> =>
-      kept.written.then(() => store.close()).finally(() => lock.release());
+    const close = (): Promise<void> => store.close().finally(() => lock.release());
     return { store, boot, origin, keepOrigin, close };
   } catch (error) {
     await Promise.allSettled([opened?.close()]);

@@ -4,7 +4,7 @@ import { count, decode, encode, record, text } from '../binary.js';
 import type { Form } from '../binary.js';
 import { DistributionError } from '../errors.js';
 import { seal, unseal } from '../sealed.js';
-import { NO_ORIGIN } from './group-message.js';
+import { NONE } from './group-message.js';
 
 const FILE = 'raft/id';
 
@@ -30,7 +30,7 @@ export async function claim(storage: Storage, id: string, group: string): Promis
   const file = await storage.read(FILE);
   // Earlier versions wrote the id alone.
   if (file === undefined || Buffer.from(id).equals(file)) {
-    const first = { id, group, origin: NO_ORIGIN };
+    const first = { id, group, origin: NONE };
     await writeRecord(storage, first);
     return first;
   }

@@ -1,11 +1,11 @@
 import { memoryStorage, seededRandom } from '@ganglion/runtime';
 import { SimulatedNetwork, virtualTime } from '@ganglion/runtime/testing';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Consensus } from '../contract.js';
 import { RaftMembers } from '../fixtures/raft-members.js';
 import { encodeGroup } from './forms.js';
 import type { GroupMessage } from './group-message.js';
-import { encodeMessage, NO_ORIGIN } from './group-message.js';
+import { encodeMessage, NONE } from './group-message.js';
 import { GroupState } from './group-state.js';
 import { claim } from './member-record.js';
 import type { RaftOptions } from './raft-options.js';
@@ -51,7 +51,7 @@ it('ORIGIN-1: a member that has founded a group takes nothing of another', async
   await put(b, 'first of b');
   await add(a, 'b');
   expect(warnings).toEqual(['a is of a group with other founders than that of b, and is ' +
-    'refused: a member joins with an empty storage and no founders']);
+    "refused: a member joins with an empty storage, no founders, and the group's name"]);
   // Each start has a higher term, so that each of the two would follow the other at some time.
   for (const word of ['second', 'third']) await put((a = await restart('a')), word);
   await put((b = await restart('b')), 'second of b');
@@ -59,17 +59,16 @@ it('ORIGIN-1: a member that has founded a group takes nothing of another', async
   expect(await wordsOf(b)).toEqual(['first of b', 'second of b']);
 });
 
-it('ORIGIN-1: groups with founders of the same ids differ by their names', async () => {
+it('ORIGIN-1: a member of a group of another name is refused, also with an empty log', async () => {
   const { members, warnings, put, add } = scene();
-  const staging = await members.start('a', { founders: ['a'], group: 'staging' });
-  await members.start('b', { group: 'staging' });
-  await add(staging, 'b');
-  await members.stop('a');
-  const live = await members.start('a', { founders: ['a'], storage: memoryStorage() });
-  await put(live, 'first');
-  expect(warnings).toEqual([]);
+  const live = await members.start('a', { founders: ['a'], group: 'live' });
+  const staging = await members.start('b', { group: 'staging' });
+  const own = await members.start('c', { group: 'live' });
   await add(live, 'b');
-  expect(warnings).toHaveLength(1);
+  await add(live, 'c');
+  await put(live, 'first');
+  expect([staging, own].map((member) => member.status().committedIndex)).toEqual([0, 1]);
+  expect(warnings).toEqual([expect.stringMatching(/^a is of a group with another name/)]);
 });
 
 it.for([
@@ -118,8 +117,8 @@ const SNAPSHOT: GroupMessage = {
 
 it.for<[string, GroupMessage, number]>([
   ['a snapshot', SNAPSHOT, 7],
-  ['one for another node', { ...SNAPSHOT, to: 'c' }, NO_ORIGIN],
-  ['a heartbeat', { ...FROM_A, kind: 'heartbeat', committed: 0, round: 1 }, NO_ORIGIN],
+  ['one for another node', { ...SNAPSHOT, to: 'c' }, NONE],
+  ['a heartbeat', { ...FROM_A, kind: 'heartbeat', committed: 0, round: 1 }, NONE],
 ])('ORIGIN-2: what %s leaves on the disk of an empty log', async ([, message, origin]) => {
   const { members, time, network } = scene();
   const storage = memoryStorage();
@@ -130,9 +129,10 @@ it.for<[string, GroupMessage, number]>([
     if (name === 'raft/id') await disk.promise;
     await replace(name, bytes);
   };
+  const descent = { group: NONE, origin: 7 };
   const handler = { onFrame: () => undefined, onClose: () => undefined };
   void network.transport('a').connect('b', handler)
-    .then((connection) => connection.send(encodeMessage(message, undefined, 7)));
+    .then((connection) => connection.send(encodeMessage(message, undefined, descent)));
   await time.run(100);
   const kept = members.stop('b').then(() => claim(storage, 'b', ''));
   await time.run(100);
@@ -152,19 +152,43 @@ it('ORIGIN-2: founders may be corrected as long as the log is empty', async () =
 });
 
 it('founders in another order have the same origin', async () => {
-  const { members, warnings, time, wordsOf, put } = scene();
+  const { members } = scene();
   const storages = [memoryStorage(), memoryStorage()];
-  const a = await members.start('a', { founders: ['a', 'b'], storage: storages[0] });
-  await members.start('b', { founders: ['b', 'a'], storage: storages[1] });
-  await put(a, 'first');
-  await members.stopAll();
-  // As an earlier version has left them.
-  for (const [at, id] of ['a', 'b'].entries())
-    await storages[at].replace('raft/id', Buffer.from(id));
   await members.start('a', { founders: ['a', 'b'], storage: storages[0] });
-  const b = await members.start('b', { founders: ['b', 'a'], storage: storages[1] });
-  await time.run(1_000);
-  expect([await wordsOf(b), warnings]).toEqual([['first'], []]);
+  await members.start('b', { founders: ['b', 'a'], storage: storages[1] });
+  await members.stopAll();
+  const [a, b] = await Promise.all([claim(storages[0], 'a', ''), claim(storages[1], 'b', '')]);
+  expect([a.origin, a.origin === NONE]).toEqual([b.origin, false]);
+});
+
+it('ORIGIN-2: the log of an earlier version gets no origin, nor gives one', async () => {
+  const { members, warnings, restart, put, add } = scene();
+  const storage = memoryStorage();
+  await put(await members.start('a', { founders: ['a'], storage }), 'first');
+  await members.stop('a');
+  await storage.replace('raft/id', Buffer.from('a'));
+  const a = await members.start('a', { founders: ['a'], storage });
+  // Each with all members of its time, as those of an etcd are given.
+  for (const founders of [['a', 'b'], ['a', 'b', 'c']]) {
+    await members.start(founders[founders.length - 1], { founders });
+    await add(a, founders[founders.length - 1]);
+  }
+  await members.stop('a');
+  await put(await restart('c', { founders: ['a', 'b', 'c'] }), 'second');
+  expect([warnings, await claim(storage, 'a', '')]).toMatchObject([[], { origin: NONE }]);
+});
+
+it('ORIGIN-2: no entry is stored before its origin', async () => {
+  const { members, put, add } = scene();
+  const storage = memoryStorage();
+  const a = await members.start('a', { founders: ['a'] });
+  await put(a, 'first');
+  const b = await members.start('b', { storage });
+  vi.spyOn(storage, 'replace').mockRejectedValueOnce(new Error('the disk is full'));
+  await add(a, 'b');
+  await expect(b.read()).rejects.toThrow('the log of b cannot be written: the disk is full');
+  await members.stop('b');
+  expect((await storage.openLog('raft/log-0')).length).toBeLessThanOrEqual(1);
 });
 
 it('refuses the storage of another group', async () => {

@@ -70,6 +70,8 @@ export class RaftStore {
   /** The log of the snapshot that is being written. */
   #nextLog: Log | undefined;
   #compaction: Promise<void> | undefined;
+  /** See `waitFor`. */
+  #awaited: Promise<unknown> | undefined;
   /** Of the entries that follow the snapshot of the compaction. */
   #aheadBytes = 0;
   #generation: number;
@@ -141,8 +143,17 @@ export class RaftStore {
     };
   }
 
+  /** The next save begins after this write, and fails if it does. */
+  waitFor(write: Promise<void>): void {
+    this.#awaited = Promise.all([this.#awaited, write]);
+    this.#awaited.catch(() => undefined);
+  }
+
   /** Resolves when everything of a `Ready` that is to be stored is on stable storage. */
   async save({ hardState, snapshot, entries }: Ready): Promise<void> {
+    const awaited = this.#awaited;
+    if (awaited !== undefined) await awaited;
+    if (this.#awaited === awaited) this.#awaited = undefined;
     if (snapshot !== undefined) {
       await this.#compaction;
       this.#hardState = hardState ?? this.#hardState;
@@ -182,7 +193,7 @@ export class RaftStore {
 
   async close(): Promise<void> {
     // A disk that has failed or is full keeps the floor that it has.
-    await Promise.allSettled([this.#floor.raise()]);
+    await Promise.allSettled([this.#floor.raise(), this.#awaited]);
     await Promise.all([this.#log.close(), this.#nextLog?.close()]);
   }
 

@@ -139,11 +139,12 @@ it.for([
     { status, fetch: (from) => void asked.push(from), read: () => undefined },
     { send: () => undefined, isConnected: () => isConnected },
   );
-  route.fetch(['a', 'b'], true, true);
-  route.hear({
-    kind: 'fetched', from: asked[0], to: 'own', term: 1, leader: 'a', committed: 1,
-    ...('data' in news ? { snapshot: news, entries: [] } : { snapshot: undefined, entries: news }),
-  }, undefined);
-  route.fetch(['a', 'b'], true, true);
-  expect([asked.length, asked[1] === asked[0]]).toEqual([2, isKept]);
+  const log =
+    'data' in news ? { snapshot: news, entries: [] } : { snapshot: undefined, entries: news };
+  for (let question = 0; question < 5; question += 1) {
+    route.fetch(['a', 'b'], true, true);
+    const answer = { from: asked[question], to: 'own', term: 1, leader: 'a', committed: 1 };
+    route.hear({ kind: 'fetched', ...answer, ...log }, undefined);
+  }
+  expect([asked.length, new Set(asked).size]).toEqual([5, isKept ? 1 : 2]);
 });

@@ -169,12 +169,12 @@ export class Route {
     else if (!leads || !this.#isCut) this.#source.coming(from, leads);
     if (message.kind !== 'fetched') return;
     const { leader, committed, snapshot, entries } = message;
-    const isEarlier = ((snapshot ?? entries[0])?.index ?? Infinity) <= this.#askedIndex;
-    if (isEarlier) this.#source.delayed(from);
-    else this.#source.answered(from, leader !== undefined, committed > this.#node.status.committed);
+    const first = snapshot ?? entries.at(0);
+    const hasMore = committed > this.#node.status.committed;
     // On a detour the calls go by that node, and would be lost with it.
-    if (snapshot === undefined && entries.length === 0 && this.#isDirect)
-      this.#source.hadNothing(from);
+    const isEmpty = first === undefined && this.#isDirect;
+    if (first !== undefined && first.index <= this.#askedIndex) this.#source.delayed(from);
+    else this.#source.answered(from, leader !== undefined, hasMore, isEmpty);
     const isGuide = leader !== undefined && leader !== this.#id;
     this.#guide = isGuide ? { via: from, leader, ticks: 0 } : undefined;
   }

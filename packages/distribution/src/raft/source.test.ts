@@ -120,18 +120,14 @@ it('waits while the question is behind other bytes for who was asked, and for no
 });
 
 it.each([
-  ['before and after', true, true, false],
-  ['before', true, false, true],
-  ['after', false, true, true],
-])('SOURCE-4: no news while entries are awaited %s', (_when, before, after, isKept) => {
-  const { source, pass } = sourceOf(['a', 'b']);
-  const first = source.next(MEMBERS, true, before) ?? '';
-  source.answered(first, true, false);
-  source.hadNothing(first);
-  pass(5);
-  const second = source.next(MEMBERS, true, after) ?? '';
-  expect(second === first).toBe(isKept);
-  source.answered(second, true, false);
-  source.hadNothing('c');
-  expect(source.next(MEMBERS, true, true)).toBe(second);
+  ['eeeeeeee', [4, 8]], ['eeeneeee', [8]], ['eeereeee', [8]], ['rrrrrrrr', []],
+])('SOURCE-4: after the answers %s another is asked at %j', (answers, changes) => {
+  const { source } = sourceOf(['a', 'b']);
+  const asked = [source.next(MEMBERS, true, true)];
+  // Empty, with news, or empty when only the leader's word for a read is awaited.
+  for (const answer of answers) {
+    source.answered(asked.at(-1) ?? '', true, false, answer !== 'n');
+    asked.push(source.next(MEMBERS, true, answer !== 'r'));
+  }
+  expect([...asked.keys()].filter((at) => at > 0 && asked[at] !== asked[at - 1])).toEqual(changes);
 });

@@ -6,6 +6,8 @@ const PAUSE_TICKS = 5;
 const PATIENCE_TICKS = 10;
 /** Answers in a row without a leader, after which any node is asked once. */
 const UNLED_MAX = 4;
+/** Each has waited for half an election's time: together longer than a slow disk's commit. */
+const EMPTY_MAX = 4;
 
 export interface SourceParts {
   readonly id: string;
@@ -24,8 +26,8 @@ export interface SourceParts {
  *   while bytes of a leader come: that is about to bring the same.
  * SOURCE-3: bytes that turn out to be another message count for nothing. A steady flow of those
  *   would keep a lost question from being repeated.
- * SOURCE-4: who has nothing new for as long as entries are awaited may lag itself, as behind a
- *   narrow line. Another is asked then.
+ * SOURCE-4: who has nothing new again and again while entries are awaited may lag itself, as behind
+ *   a narrow line. Another is asked then.
  */
 export class Source {
   readonly #parts: SourceParts;
@@ -41,8 +43,8 @@ export class Source {
   #unfedTicks = 0;
   /** Answers since one knew a leader. */
   #unled = 0;
-  /** For entries, since the last question (SOURCE-4). */
-  #wait: 'none' | 'begun' | 'inVain' = 'none';
+  /** Answers of one node that had nothing, while entries were awaited (SOURCE-4). */
+  #empty = 0;
 
   constructor(parts: SourceParts) {
     this.#parts = parts;
@@ -71,14 +73,15 @@ export class Source {
     const isInDoubt = this.#unled > 0 && this.#unled % UNLED_MAX === 0;
     const choice = knownMembers.length > 0 && !isInDoubt ? knownMembers : known;
     if (choice.length === 0) return undefined;
-    const isUseful = this.#isAnswered && !(awaitsLog && this.#wait === 'inVain');
+    if (!awaitsLog) this.#empty = 0;
+    const isUseful = this.#isAnswered && this.#empty < EMPTY_MAX;
     const isKept = isUseful && this.#asked !== undefined && choice.includes(this.#asked);
     if (!isKept) {
       const others = choice.length > 1 ? choice.filter((id) => id !== this.#asked) : choice;
       this.#asked = others[this.#parts.random.below(others.length)];
+      this.#empty = 0;
     }
     this.#isAnswered = false;
-    this.#wait = awaitsLog ? 'begun' : 'none';
     this.#ticks = 0;
     return this.#asked;
   }
@@ -102,18 +105,15 @@ export class Source {
   /**
    * @param isLed whether who was asked knows a leader; if not, another may
    * @param hasMore whether it has more of the log than it has sent
+   * @param isEmpty whether it had nothing new, and another would do as well
    */
-  answered(from: string, isLed: boolean, hasMore: boolean): void {
+  answered(from: string, isLed: boolean, hasMore: boolean, isEmpty = false): void {
     if (from !== this.#asked) return;
+    this.#empty = isEmpty ? this.#empty + 1 : 0;
     this.#isAnswered = true;
     this.#hasMore = hasMore;
     this.#unled = isLed ? 0 : this.#unled + 1;
     if (!isLed) this.#asked = undefined;
-  }
-
-  /** The answer of a node had nothing new, and another would do as well. */
-  hadNothing(from: string): void {
-    if (from === this.#asked && this.#wait === 'begun') this.#wait = 'inVain';
   }
 
   /** No leader tells a member of its removal: who waits for anything asks the others. */

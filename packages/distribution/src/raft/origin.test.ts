@@ -118,6 +118,9 @@ const SNAPSHOT: GroupMessage = {
 it.for<[string, GroupMessage, number]>([
   ['a snapshot', SNAPSHOT, 7],
   ['one for another node', { ...SNAPSHOT, to: 'c' }, NONE],
+  ['an append without entries', {
+    ...FROM_A, kind: 'append', previousIndex: 1, previousTerm: 1, entries: [], committed: 0,
+  }, NONE],
   ['a heartbeat', { ...FROM_A, kind: 'heartbeat', committed: 0, round: 1 }, NONE],
 ])('ORIGIN-2: what %s leaves on the disk of an empty log', async ([, message, origin]) => {
   const { members, time, network } = scene();

@@ -348,3 +348,12 @@ it('refuses a storage that reads fewer records than its log has', async () => {
     message: 'raft/log-0 has 2 records, and the storage has read 0',
   });
 });
+
+it('is closed only after a write that it waits for, also without a save', async () => {
+  const time = virtualTime();
+  const store = await open(memoryStorage(), time.timers);
+  store.waitFor(time.timers.sleep(100));
+  const closedMs = store.close().then(() => time.clock.monotonicMs());
+  await time.run(200);
+  expect(await closedMs).toBe(100);
+});

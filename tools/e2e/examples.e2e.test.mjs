@@ -97,6 +97,7 @@ function quit(members) {
 test('examples/cluster-kv loses a member, which has everything when it is back', async () => {
   const { folder, ports, start, valuesOf } = await clusterKv();
   const [first, ...others] = ports.map(start);
+  await say(first, `set large ${'x'.repeat(2 ** 20)}`, 'the limit is 1048576');
   await say(first, 'set colour green', 'colour is set');
   first.child.kill('SIGKILL');
   await first.ended;

@@ -20,14 +20,15 @@ const consensus = await raft({
 const store = new Store(consensus, storage);
 const applying = store.run();
 
-console.log('set KEY VALUE, get KEY');
-for await (const line of createInterface({ input: process.stdin })) {
-  const [verb, key = '', ...words] = line.split(' ');
-  if (verb === 'set') {
-    await store.set(key, words.join(' '));
-    console.log(`${key} is set`);
-  } else if (verb === 'get') console.log(`${key} is ${await store.get(key) ?? 'not there'}`);
-  else console.log('set KEY VALUE, get KEY');
+async function answer([verb, key = '', ...words]: readonly string[]): Promise<string> {
+  if (verb === 'get') return `${key} is ${await store.get(key) ?? 'not there'}`;
+  if (verb !== 'set') return 'set KEY VALUE, get KEY';
+  await store.set(key, words.join(' '));
+  return `${key} is set`;
 }
+
+console.log(await answer([]));
+for await (const line of createInterface({ input: process.stdin }))
+  console.log(await answer(line.split(' ')).catch((error: Error) => error.message));
 await consensus.stop();
 await applying;

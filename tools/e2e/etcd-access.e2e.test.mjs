@@ -146,6 +146,30 @@ describe.skipIf(!present.includes('etcd'))('etcd()', () => {
     expect(consensus.status().committedIndex).toBe(done);
   });
 
+  it('WRITER-1: keeps to the limits of an etcd that takes less at once', async () => {
+    const { endpoints } = await start(['--max-txn-ops=32', '--max-request-bytes=100000']);
+    const consensus = await node({ endpoints, retryMs: 20 });
+    const sizes = Array.from({ length: 100 }, (_, at) => (at === 50 ? 200_000 : 1));
+    const outcomes = await Promise.all(sizes.map((size) =>
+      consensus.propose(new Uint8Array(size)).catch(({ message }) => message)));
+    const indices = Array.from({ length: 99 }, (_, at) => at + 1);
+    expect(outcomes).toEqual(indices.toSpliced(50, 0, refusal('request is too large').message));
+  });
+
+  it('stops where etcd was wiped and another group has passed its revision', async () => {
+    const [wiped, next] = [await start(), await start()];
+    const founders = ['a', 'b'];
+    const b = await node({ id: 'b', founders, endpoints: [...wiped.endpoints, ...next.endpoints] });
+    await Promise.all(['old', 'old'].map((word) => b.propose(bytes(word))));
+    const a = await node({ founders, endpoints: next.endpoints });
+    for (let count = 0; count < 10; count += 1) await a.propose(bytes('new'));
+    await wiped.stop();
+    await expect(b.propose(bytes('late'))).rejects.toThrow('the group below /ganglion is gone');
+    const seen = await Array.fromAsync(b.committed(1), ({ command }) => `${Buffer.from(command)}`);
+    await a.read();
+    expect([seen, a.status().committedIndex]).toEqual([['old', 'old'], 10]);
+  });
+
   it('DISTRIBUTION_ETCD_REFUSED: a start for whose session etcd has no room', async () => {
     const { endpoints } = await start(['--quota-backend-bytes=100000']);
     const full = refusal('database space exceeded');

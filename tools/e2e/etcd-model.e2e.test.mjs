@@ -31,7 +31,8 @@ function callsOf(random, model) {
       { key, target: 'MOD', mod_revision },
       { key, target: 'MOD', mod_revision: '0' },
       { key, target: 'LEASE', lease: lease() },
-    ][random.below(3)];
+      { key, target: 'VALUE', value: btoa('v'.repeat(random.below(3))) },
+    ][random.below(4)];
   };
   const transaction = () => ['/v3/kv/txn', {
     compare: [comparison(keyOf(random.below(8)))].slice(random.below(2)),

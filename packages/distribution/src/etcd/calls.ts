@@ -48,12 +48,12 @@ export class Calls {
   }
 
   /** The calls to make next: the first, and as many more as fit. */
-  next(bytesMax: number): readonly Call[] {
+  next(bytesMax: number, callsMax: number = BATCH_MAX): readonly Call[] {
     const batch: Call[] = [];
     let bytes = 0;
     for (const call of this.#calls.values()) {
       bytes += sizeOf(call);
-      if (batch.length === BATCH_MAX || (batch.length > 0 && bytes > bytesMax)) break;
+      if (batch.length === callsMax || (batch.length > 0 && bytes > bytesMax)) break;
       batch.push(call);
     }
     return batch;
@@ -71,11 +71,18 @@ export class Calls {
     for (const { settle, result } of done) settle(result);
   }
 
-  /** These have not taken effect and will not. Releases are told so, and tried again. */
+  /** These are not sent again. But releases are told so, and tried again. */
   refuse(calls: readonly Call[], error: DistributionError): void {
     for (const { ticket, request } of calls)
       if (request.kind !== 'release') this.#calls.delete(ticket);
     for (const { settle } of calls) settle(error);
+  }
+
+  /** Ends the commands up to this ticket: all, since the index of one counts those before it. */
+  abandon(through: number, error: DistributionError): void {
+    const commands = this.#calls.values()
+      .filter(({ ticket, request }) => ticket <= through && request.kind === 'command');
+    this.refuse([...commands], error);
   }
 
   /** Ends all. */

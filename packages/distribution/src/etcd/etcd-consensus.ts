@@ -92,11 +92,12 @@ class EtcdConsensus implements Consensus {
   }
 
   async start(): Promise<void> {
-    const { id, prefix, founders, endpoints, requestMs, leaseMs, timers } = this.#options;
+    const { id, prefix, founders, endpoints, requestMs, leaseMs, clock, timers } = this.#options;
     await requireEtcd(this.#gateway, this.#options);
     await this.#atAnyEndpoint(() => this.#feed.load());
     if (this.#view.group.revision === 0 && founders.length > 0) {
-      await this.#atAnyEndpoint(() => this.#gateway.call('/v3/kv/txn', founding(prefix, founders)));
+      const transaction = founding(prefix, founders, clock.wallMs());
+      await this.#atAnyEndpoint(() => this.#gateway.call('/v3/kv/txn', transaction));
       await this.#atAnyEndpoint(() => this.#feed.load());
     }
     const standing = this.#leases.stand();

@@ -141,7 +141,7 @@ it('CONSENSUS-2: reads all keys again after a compaction or a missing change', a
   keys = [command(1, 5), group(1, 5)];
   await first.write({ canceled: true, compact_revision: '7' });
   expect([wires.length, view.history.length]).toEqual([2, 1]);
-  keys = [command(1, 5), command(2, 5), command(3, 5), group(3, 5)];
+  keys = [command(1, 5), command(2, 5), command(3, 9), group(3, 9)];
   await wires[1]?.write({ events: [{ kv: command(3, 9) }, { kv: group(3, 9) }] });
   expect([wires.length, view.history.length]).toEqual([3, 3]);
 });

@@ -18,7 +18,7 @@ import { OUT_OF_RANGE, RESOURCE_EXHAUSTED } from './gateway.js';
 import type { Answer, Gateway, Stream } from './gateway.js';
 import { allBelow, changeOf } from './group-keys.js';
 import type { Change, KeyValue } from './group-keys.js';
-import { groupRevisionSince } from './group-revision.js';
+import { groupRevision } from './group-revision.js';
 import type { GroupView } from './group-view.js';
 
 /** Keys of one answer. */
@@ -140,7 +140,7 @@ export class Feed {
   async #doubt(): Promise<void> {
     const { prefix, gateway, view } = this.#options;
     this.#isBehind ||= view.revision < this.#dueRevision;
-    const answer = await groupRevisionSince(gateway, prefix, view);
+    const answer = await groupRevision(gateway, prefix, view.group);
     if (answer.kind === 'done') this.#dueRevision = answer.body;
   }
 
@@ -184,7 +184,7 @@ export class Feed {
       else if (hasMore) continue;
       if (this.#isRefused && wasRefused) gateway.leave(gateway.endpoint);
       // The token may have expired, which is no fault of this endpoint: a call gets another.
-      else if (this.#isRefused) await groupRevisionSince(gateway, prefix, view);
+      else if (this.#isRefused) await groupRevision(gateway, prefix, view.group);
       break;
     }
     stream?.close();

@@ -1,8 +1,8 @@
 /**
  * What a group keeps in etcd, below its prefix:
  *
- * `group`        `{"ganglion":1,"commands":12,"claims":3}`: how many there were. Every change of
- *                the group but the end of a session writes it, last in its transaction.
+ * `group`        a `GroupText`. Every change of the group but the end of a session writes it, last
+ *                in its transaction.
  * `commands/N`   the bytes of a command
  * `members/ID`   a `Member`; the id is in JSON's quotes
  * `claims/EPOCH` a claim on a lease, which lives as long as its session
@@ -27,6 +27,9 @@ export interface ClaimText {
 export interface GroupText {
   /** Of this form of the keys. */
   readonly ganglion: typeof FORM;
+  /** By the founder's wall clock; it tells one group from the next. Earlier versions wrote none. */
+  readonly foundedMs?: number | undefined;
+  /** How many there were. */
   readonly commands: number;
   readonly claims: number;
 }
@@ -60,6 +63,10 @@ export const commandKey = (index: number): string => `commands/${numbered(index)
 export const claimKey = (epoch: number): string => `claims/${numbered(epoch)}`;
 export const memberKey = (id: string): string => `members/${JSON.stringify(id)}`;
 export const turnKey = (id: string): string => `turns/${JSON.stringify(id)}`;
+
+/** Others are of a group whose prefix begins with this one. */
+export const isListed = (key: string): boolean =>
+  /^((members|turns)\/".*"|(commands|claims)\/\d+)$/s.test(key);
 
 export function base64(text: string | Uint8Array): string {
   return (typeof text === 'string' ? Buffer.from(text) : Buffer.from(text.buffer, text.byteOffset,

@@ -98,3 +98,36 @@ it('DISTRIBUTION_PREFIX_IN_USE: the group was deleted', () => {
   expect(() => seen.load([], 4)).toThrow(gone);
   expect(() => seen.apply([change(4, GROUP)])).toThrow(gone);
 });
+
+const FOUNDED = { ganglion: 1, foundedMs: 5, commands: 1, claims: 1 };
+
+it.for<[string, number, object]>([
+  ['founded anew', 9, { foundedMs: 6, commands: 2 }],
+  ['set back', 9, { commands: 0 }],
+  ['set back', 9, { claims: 0 }],
+  ['set back', 2, {}],
+])('takes nothing of a group that was %s: at %i, %j', ([what, revision, differences]) => {
+  const seen = view();
+  seen.load([change(3, commandKey(1), 'a'), change(3, GROUP, FOUNDED)], 3);
+  const next = { ...FOUNDED, ...differences };
+  const changes = [change(revision, commandKey(2), 'b'), change(revision, GROUP, next)];
+  expect(() => seen.apply(changes)).toThrow(`the group below /g was ${what}`);
+  expect(() => seen.load(changes, 9)).toThrow(`the group below /g was ${what}`);
+  expect(commandsOf(seen)).toEqual(['1:a']);
+});
+
+it('keeps the time of the founding where an earlier version leaves it out', () => {
+  const seen = view();
+  seen.load([change(3, GROUP, FOUNDED)], 3);
+  seen.apply([group(4, 1, 1)]);
+  expect(seen.group).toMatchObject({ revision: 4, foundedMs: 5 });
+});
+
+it.for(['members', 'turns', 'claims', 'commands'])('passes over a group below /g/%s', (folder) => {
+  const seen = view();
+  const theirs = [GROUP, memberKey('b'), claimKey(1)]
+    .map((key) => change(8, `${folder}/${key}`, 'x'));
+  seen.load([...theirs, group(7, 2)], 8);
+  seen.apply([change(9, commandKey(3), 'c'), group(9, 3)]);
+  expect([commandsOf(seen), seen.members(), seen.line()]).toEqual([['3:c'], [], []]);
+});

@@ -4,12 +4,12 @@
  *
  * Invariants: (1) when `revision` is that of the group's key, every change of its transaction and
  * of those before is seen; (2) the history has every command once, in order, whatever was seen
- * twice or missed.
+ * twice or missed; (3) nothing is taken of a group that was founded anew, or set back.
  */
 import { DistributionError } from '../errors.js';
 import { History } from '../history.js';
 import type { HistoryLimits } from '../history.js';
-import { FORM, GROUP } from './group-keys.js';
+import { FORM, GROUP, isListed } from './group-keys.js';
 import type { Change, ClaimText, GroupText, Member } from './group-keys.js';
 
 export interface Claim extends ClaimText {
@@ -25,12 +25,19 @@ interface Turn {
   readonly wantedMs: number;
 }
 
-const NOBODY: Member = Object.freeze({ isMember: false, boot: '', done: 0 });
-const NOTHING = Object.freeze({ revision: 0, commands: 0, claims: 0 });
+/** The group's key, and when it was written. */
+interface Group extends Omit<GroupText, 'ganglion'> {
+  readonly revision: number;
+  /** As etcd has it. */
+  readonly text: string;
+}
 
-function groupTextOf(value: Buffer): GroupText | undefined {
+const NOBODY: Member = Object.freeze({ isMember: false, boot: '', done: 0 });
+const NOTHING: Group = Object.freeze({ revision: 0, commands: 0, claims: 0, text: '' });
+
+function groupTextOf(value: string): GroupText | undefined {
   try {
-    const text = JSON.parse(value.toString()) as GroupText; // checked here
+    const text = JSON.parse(value) as GroupText; // checked here
     return text.ganglion === FORM ? text : undefined;
   } catch {
     return undefined;
@@ -46,7 +53,7 @@ export class GroupView {
   readonly #names = new Map<string, number[]>();
   readonly #turns = new Map<string, Turn>();
   #touched = new Set<number>();
-  #group: Omit<GroupText, 'ganglion'> & { readonly revision: number } = NOTHING;
+  #group = NOTHING;
   #revision = 0;
 
   constructor(prefix: string, limits: HistoryLimits) {
@@ -59,8 +66,8 @@ export class GroupView {
     return this.#revision;
   }
 
-  /** How many commands and claims there were, and when that was written; 0 before the founding. */
-  get group(): Omit<GroupText, 'ganglion'> & { readonly revision: number } {
+  /** Its revision is 0 before the founding. */
+  get group(): Group {
     return this.#group;
   }
 
@@ -113,13 +120,13 @@ export class GroupView {
     const group = changes.find(({ key }) => key === GROUP);
     const isGone = changes.length > 0 || this.#group.revision > 0;
     if (group === undefined && isGone) throw this.#refusal(changes[0]?.key ?? GROUP);
+    if (group !== undefined) this.#group = this.#successor(group);
     this.#members.clear();
     for (const epoch of this.#claims.keys()) this.#touched.add(epoch);
     this.#claims.clear();
     this.#names.clear();
     this.#turns.clear();
-    if (group !== undefined) this.#takeGroup(group);
-    const oldest = changes.find(({ key }) => key.startsWith('commands/'));
+    const oldest = changes.find(({ key }) => key.startsWith('commands/') && isListed(key));
     const firstIndex = oldest === undefined ? this.#group.commands + 1 : numberOf(oldest.key);
     const { history } = this;
     if (firstIndex > history.length + 1) history.replace(firstIndex - 1, []);
@@ -132,17 +139,32 @@ export class GroupView {
    * @throws DistributionError DISTRIBUTION_PREFIX_IN_USE
    */
   apply(changes: readonly Change[]): void {
+    const group = changes.find(({ key }) => key === GROUP);
+    if (group !== undefined) this.#successor(group); // its commands come before it
     for (const change of changes) this.#take(change);
     const last = changes.at(-1);
     if (last !== undefined) this.#revision = last.revision;
   }
 
+  /** What a later state of the group's key says, if it can follow what was seen. */
+  #successor({ key, value, revision }: Change): Group {
+    const text = value?.toString() ?? '';
+    const [next, seen] = [groupTextOf(text), this.#group];
+    if (next === undefined) throw this.#refusal(key);
+    const { commands, claims, foundedMs = seen.foundedMs } = next;
+    const isSame = foundedMs === (seen.foundedMs ?? foundedMs);
+    if (isSame && revision >= seen.revision && commands >= seen.commands && claims >= seen.claims)
+      return { revision, foundedMs, commands, claims, text };
+    throw new DistributionError('DISTRIBUTION_PREFIX_IN_USE',
+      `the group below ${this.#prefix} was ${isSame ? 'set back' : 'founded anew'}`);
+  }
+
   #take(change: Change): void {
     const { key, value, session } = change;
+    if (key === GROUP) this.#group = this.#successor(change);
+    if (!isListed(key)) return;
     const [folder, name = ''] = key.split(/\/(.*)/s);
-    if (key === GROUP) {
-      this.#takeGroup(change);
-    } else if (folder === 'members' && value !== undefined) {
+    if (folder === 'members' && value !== undefined) {
       this.#members.set(JSON.parse(name) as string, JSON.parse(value.toString()) as Member);
     } else if (folder === 'commands' && value !== undefined) {
       if (numberOf(key) === this.history.length + 1) this.history.append(value);
@@ -159,12 +181,6 @@ export class GroupView {
       this.#claims.set(epoch, { ...claim, epoch, session });
       this.#names.set(claim.name, [...this.claimsOn(claim.name), epoch]);
     }
-  }
-
-  #takeGroup({ key, value, revision }: Change): void {
-    const group = value === undefined ? undefined : groupTextOf(value);
-    if (group === undefined) throw this.#refusal(key);
-    this.#group = { revision, commands: group.commands, claims: group.claims };
   }
 
   #dropClaim(epoch: number): void {

@@ -160,6 +160,8 @@ export function resolveEtcdOptions(options: EtcdOptions): ResolvedEtcdOptions {
   const { endpoints, leaseMs, retryMs, commandBytesMax } = resolved;
   requireText('id', resolved.id, 128);
   requireFounders(resolved.founders);
+  if (!Array.isArray(endpoints))
+    throw new DistributionError('DISTRIBUTION_OPTION_INVALID', 'endpoints must be a list');
   requireInteger('endpoints.length', endpoints.length, { min: 1, max: 64 });
   for (const endpoint of endpoints) requireEndpoint(endpoint);
   requireText('prefix', resolved.prefix, 1_024);

@@ -4,7 +4,7 @@
  */
 import { DistributionError } from '../errors.js';
 import type { Caller } from './gateway.js';
-import { groupRevisionSince, refusal } from './group-revision.js';
+import { groupRevision, refusal } from './group-revision.js';
 import type { GroupView } from './group-view.js';
 
 interface Read {
@@ -69,7 +69,7 @@ export class Reads {
     const asking = this.#reads.filter(({ revision }) => revision === undefined);
     if (asking.length === 0) return;
     this.#isBusy = true;
-    const answer = await groupRevisionSince(gateway, prefix, view)
+    const answer = await groupRevision(gateway, prefix, view.group)
       .catch((cause: Error) => void failed(cause));
     this.#isBusy = false;
     if (answer === undefined || answer.kind === 'lost') return;

@@ -26,7 +26,7 @@ function viewOfFive(): GroupView {
   const view = new GroupView('/g', { retainedMax: 2, retainedBytesMax: 100 });
   const keys: readonly [string, string][] = [
     ...[4, 5].map((n): [string, string] => [`commands/${numbered(n)}`, `${n}`]),
-    [GROUP, '{"ganglion":1,"commands":5,"claims":2}'],
+    [GROUP, '{"ganglion":1,"foundedMs":9,"commands":5,"claims":2}'],
     ['members/"a"', '{"isMember":true,"boot":"5","done":2}'],
     ['members/"b"', '{"isMember":true,"boot":"6","done":9}'],
   ];
@@ -50,7 +50,8 @@ it('carries out calls in order if the group is unchanged, and writes the group l
   for (const request of requests) calls.add(request, (result) => results.push(result));
   const { compare, success } = transactionOf('/g', viewOfFive(), writer, calls.next(100));
   expect(compare).toEqual([
-    { key: Buffer.from('/g/group').toString('base64'), target: 'MOD', mod_revision: '30' },
+    { key: btoa('/g/group'), target: 'MOD', mod_revision: '30' },
+    { key: btoa('/g/group'), target: 'VALUE', value: btoa(viewOfFive().group.text) },
   ]);
   expect(success.map(readable)).toEqual([
     `/g/commands/${numbered(6)}=x`,
@@ -62,7 +63,7 @@ it('carries out calls in order if the group is unchanged, and writes the group l
     '/g/members/"a"={"isMember":true,"boot":"77","done":6}',
     `-/g/commands/${numbered(0)}../g/commands/${numbered(4)}`,
     '-/g/turns/"a"',
-    '/g/group={"ganglion":1,"commands":7,"claims":3}',
+    '/g/group={"ganglion":1,"foundedMs":9,"commands":7,"claims":3}',
   ]);
   calls.done(5);
   expect(results).toEqual([6, 3, 0, 0, 0]);
@@ -83,11 +84,11 @@ it('takes as many calls as fit, and one at least', () => {
 });
 
 it('CLUSTER-C1: founds a group only where there is none', () => {
-  const { compare, success } = founding('/g', ['a', 'b', 'a']);
+  const { compare, success } = founding('/g', ['a', 'b', 'a'], 9);
   expect(compare).toMatchObject([{ target: 'MOD', mod_revision: '0' }]);
   expect(success.map(readable)).toEqual([
     '/g/members/"a"={"isMember":true,"boot":"","done":0}',
     '/g/members/"b"={"isMember":true,"boot":"","done":0}',
-    '/g/group={"ganglion":1,"commands":0,"claims":0}',
+    '/g/group={"ganglion":1,"foundedMs":9,"commands":0,"claims":0}',
   ]);
 });

@@ -42,9 +42,13 @@ const isUnchanged = (prefix: string, revision: number): object => ({
 });
 
 /** Founds a group where there is none (CLUSTER-C1). */
-export function founding(prefix: string, founders: readonly string[]): Transaction {
+export function founding(
+  prefix: string,
+  founders: readonly string[],
+  foundedMs: number,
+): Transaction {
   const member: Member = { isMember: true, boot: '', done: 0 };
-  const group: GroupText = { ganglion: FORM, commands: 0, claims: 0 };
+  const group: GroupText = { ganglion: FORM, foundedMs, commands: 0, claims: 0 };
   return {
     compare: [isUnchanged(prefix, 0)],
     success: [
@@ -95,9 +99,12 @@ export function transactionOf(
   const key = keyOf(prefix, commandKey(0));
   const end = keyOf(prefix, commandKey(view.history.firstIndex));
   operations.push({ request_delete_range: { key, range_end: end } });
-  const group: GroupText = { ganglion: FORM, commands, claims };
+  const { foundedMs, revision, text } = view.group;
+  const group: GroupText = { ganglion: FORM, foundedMs, commands, claims };
+  // An etcd that was wiped counts its revisions anew.
+  const isSame = { key: keyOf(prefix, GROUP), target: 'VALUE', value: base64(text) };
   return {
-    compare: [isUnchanged(prefix, view.group.revision)],
+    compare: [isUnchanged(prefix, revision), isSame],
     success: [...operations, removal(keyOf(prefix, turnKey(id))), put(prefix, GROUP, group)],
   };
 }

@@ -2,7 +2,7 @@ import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 import { Calls } from './calls.js';
-import { NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
+import { INVALID_ARGUMENT, NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
 import type { Answer, Caller } from './gateway.js';
 import { GROUP } from './group-keys.js';
 import { GroupView } from './group-view.js';
@@ -15,13 +15,19 @@ const groupAt = (revision: number): Answer<object> => (
   { kind: 'done', body: { kvs: [{ mod_revision: String(revision) }] } }
 );
 const refused = (code: number): Answer<object> => ({ kind: 'refused', code, reason: 'no' });
+const REFUSED = { code: 'DISTRIBUTION_ETCD_REFUSED', message: 'etcd refuses an access to /g: no' };
+const UNKNOWN =
+  { ...REFUSED, message: `${REFUSED.message}; whether what waited takes effect is unknown` };
 
 /** A member whose group was changed last at revision 30, and an etcd that says this. */
 function member(answers: readonly Answer<object>[]) {
   const asked: string[] = [];
+  /** Of each transaction, in commands. */
+  const sizes: number[] = [];
   const gateway: Caller = {
-    call: async <Body>(path: string) => {
+    call: async <Body>(path: string, body: object) => {
       asked.push(path);
+      if ('success' in body) sizes.push((body.success as object[]).length - 4);
       return (answers[asked.length - 1] ?? lost) as Answer<Body>;
     },
   };
@@ -57,7 +63,7 @@ function member(answers: readonly Answer<object>[]) {
     writer.tick();
     await eventLoopTurn();
   };
-  return { asked, see, session, settled, propose, tick, calls, writer };
+  return { asked, sizes, see, session, settled, propose, tick, calls, writer };
 }
 
 const txn = '/v3/kv/txn';
@@ -77,9 +83,7 @@ it('sends nothing more before the group has changed', async () => {
 it('CONSENSUS-1: rejects what etcd has refused', async () => {
   const { settled, propose, calls } = member([refused(7)]);
   await propose();
-  expect(settled).toEqual([expect.objectContaining({
-    code: 'DISTRIBUTION_ETCD_REFUSED', message: 'etcd refuses an access to /g: no',
-  })]);
+  expect(settled).toMatchObject([REFUSED]);
   expect(calls.size).toBe(0);
 });
 
@@ -93,15 +97,43 @@ it('CONSENSUS-1: rejects nothing that etcd has done although it had no space', a
   expect(full.settled).toHaveLength(1);
 });
 
-it('CONSENSUS-1: rejects nothing that an earlier attempt may still do', async () => {
-  const { asked, see, settled, propose, tick } = member([lost, refused(7), refused(7)]);
+it('CONSENSUS-1, WRITER-2: of a command that an earlier attempt may do, it says so', async () => {
+  const { asked, settled, propose, tick } = member([lost, refused(7)]);
   await propose();
   await tick();
-  expect(asked).toEqual([txn, txn]);
-  expect(settled).toEqual([]);
-  see(31); // another was first: the earlier attempt is void
+  expect([asked, settled]).toMatchObject([[txn, txn], [UNKNOWN]]);
+});
+
+it('CONSENSUS-1: an earlier attempt is void once another was first', async () => {
+  const { see, settled, propose, tick } = member([lost, refused(7)]);
+  await propose();
+  see(31);
   await tick();
-  expect(settled).toHaveLength(1);
+  expect(settled).toMatchObject([REFUSED]);
+});
+
+it('WRITER-2: a claim of an earlier attempt waits, or nobody would give it up', async () => {
+  const { settled, propose, tick, calls } = member([lost, refused(7)]);
+  calls.add({ kind: 'claim', name: 'x' }, (result) => settled.push(result));
+  await propose();
+  await tick();
+  expect([settled, calls.next(99)]).toMatchObject([[UNKNOWN], [{ ticket: 1 }]]);
+});
+
+it('WRITER-1: only a single call fails for its size, and later ones go together', async () => {
+  const large = refused(INVALID_ARGUMENT);
+  const { sizes, see, settled, propose, tick, calls } = member([large, large, large, done]);
+  const add = (): void => calls.add({ kind: 'command', data: Buffer.from('x') }, () => undefined);
+  calls.add({ kind: 'command', data: Buffer.from('large') }, (result) => settled.push(result));
+  add();
+  await propose();
+  await tick();
+  calls.done(3);
+  see(31);
+  await tick();
+  add();
+  await propose();
+  expect([sizes, settled]).toMatchObject([[3, 2, 1, 1, 2], [REFUSED, expect.any(Number)]]);
 });
 
 it('tells a release of a refusal also while an earlier attempt is in doubt', async () => {
@@ -111,7 +143,7 @@ it('tells a release of a refusal also while an earlier attempt is in doubt', asy
   calls.add({ kind: 'release', epoch: 1 }, (result) => told.push(result));
   await tick();
   expect(told).toEqual([expect.objectContaining({ code: 'DISTRIBUTION_ETCD_REFUSED' })]);
-  expect([settled, calls.size]).toEqual([[], 2]);
+  expect([settled, calls.next(99)]).toMatchObject([[UNKNOWN], [{ ticket: 2 }]]);
 });
 
 it('tries again with another session when its own is over', async () => {
@@ -127,8 +159,7 @@ it.each(['transaction', 'session'])('a refused %s rejects what no attempt had', 
   await propose();
   if (what === 'session') writer.refuse('no');
   else await tick();
-  expect(settled).toMatchObject([{ code: 'DISTRIBUTION_ETCD_REFUSED' }]);
-  expect(calls.next(99)).toMatchObject([{ ticket: 1 }]);
+  expect([settled, calls.size]).toMatchObject([[REFUSED, UNKNOWN], 0]);
 });
 
 it('CONSENSUS-1: who is told of its result finds none of that transaction still to send', () => {

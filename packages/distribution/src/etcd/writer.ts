@@ -2,11 +2,16 @@
  * Sends a node's calls to etcd, one transaction at a time. A transaction is decided when the
  * group's key has another revision than the one that it was made for; until then nothing can follow
  * but the same calls from the first on, more or fewer of them, with the same results.
+ *
+ * WRITER-1: what etcd finds too large is sent in halves, so that only a single call fails by that.
+ * WRITER-2: a refusal ends the commands of a lost attempt too, as unknown: it may never be decided,
+ *   and all later calls would wait behind them.
  */
 import type { Clock } from '@ganglion/runtime/contract';
-import { bytesOf } from './calls.js';
+import { inDoubt } from '../in-doubt.js';
+import { BATCH_MAX, bytesOf } from './calls.js';
 import type { Call, Calls } from './calls.js';
-import { NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
+import { INVALID_ARGUMENT, NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
 import type { Answer, Caller } from './gateway.js';
 import { base64, keyOf, turnKey } from './group-keys.js';
 import { groupRevision, refusal } from './group-revision.js';
@@ -47,6 +52,8 @@ export class GroupWriter {
   #doubted = 0;
   /** No call after this ticket is in an attempt that may take effect. */
   #sent = 0;
+  /** Of a transaction, until none waits (WRITER-1). */
+  #callsMax = BATCH_MAX;
 
   constructor(options: GroupWriterOptions) {
     this.#options = options;
@@ -72,7 +79,8 @@ export class GroupWriter {
     const { grant, boot } = session;
     if (this.#isBusy || this.#isResting || revision === this.#answered) return;
     if (grant === undefined || boot === undefined || !view.member(id).isMember) return;
-    const batch = calls.next(this.#uploads.bytesMax);
+    if (calls.size === 0) this.#callsMax = BATCH_MAX;
+    const batch = calls.next(this.#uploads.bytesMax, this.#callsMax);
     if (batch.length === 0) return;
     const step = this.#turns.next();
     if (step === 'queue') this.#request = this.#queue(grant);
@@ -89,7 +97,9 @@ export class GroupWriter {
   #refuse(batch: readonly Call[], doubted: number, reason: string): void {
     const { prefix, calls } = this.#options;
     const told = batch.filter((call) => call.ticket > doubted || call.request.kind === 'release');
-    calls.refuse(told, refusal(prefix, reason));
+    const error = refusal(prefix, reason);
+    calls.refuse(told, error);
+    calls.abandon(doubted, inDoubt(error));
   }
 
   async #queue(grant: Grant): Promise<void> {
@@ -124,6 +134,8 @@ export class GroupWriter {
       this.#isResting = true;
     } else if (answer.code === NOT_FOUND) {
       session.lose(grant);
+    } else if (answer.code === INVALID_ARGUMENT && batch.length > 1) {
+      this.#callsMax = Math.ceil(batch.length / 2);
     } else {
       this.#isResting = true;
       const doubted = this.#doubted === revision ? sentBefore : 0;

@@ -13,12 +13,13 @@ export interface Reply {
   readonly body: object;
 }
 
-/** Equal, by `mod_revision` or by `lease`. */
+/** Equal, by the field that `target` names. A key that is not there has no value. */
 interface Comparison {
   readonly key: string;
-  readonly target: 'MOD' | 'LEASE';
+  readonly target: 'MOD' | 'LEASE' | 'VALUE';
   readonly mod_revision?: string;
   readonly lease?: string;
+  readonly value?: string;
 }
 
 interface Transaction {
@@ -141,8 +142,9 @@ export class EtcdModel {
   }
 
   #transact({ compare = [], success }: Transaction): Reply {
-    const holds = ({ key, target, mod_revision, lease }: Comparison): boolean => {
+    const holds = ({ key, target, mod_revision, lease, value }: Comparison): boolean => {
       const entry = this.#keys.entry(key);
+      if (target === 'VALUE') return entry !== undefined && (entry.value ?? '') === value;
       return target === 'MOD'
         ? (entry?.mod_revision ?? '0') === mod_revision
         : (entry?.lease ?? '0') === lease;

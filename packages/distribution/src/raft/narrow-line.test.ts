@@ -72,3 +72,31 @@ it('TRICKLE-1: a burst that fills the lines for over 4 s costs no election', asy
 it('TRICKLE-2: where all lines are narrow, one other leader is tried', async () => {
   expect(await run('abc', () => true)).toMatchObject({ elections: 1, isReplaced: true });
 });
+
+it.for(['propose', 'read'] as const)('SOURCE-4: who has to %s leaves a trickle', async (verb) => {
+  const { clock, timers, run: pass } = virtualTime();
+  const network = new SimulatedNetwork({ timers, random: seededRandom(1) });
+  const members = new RaftMembers({ founders: [...'abc'], clock, timers });
+  onTestFinished(() => members.stopAll());
+  const all = new Map<string, Consensus>();
+  for (const id of 'abc')
+    all.set(id, await members.start(id, { transport: network.transport(id) }));
+  await pass(3_000);
+  const leader = all.get('a')?.status().leader ?? '';
+  const source = leader === 'a' ? 'b' : 'a';
+  const contacts = [source];
+  const observer = await members.start(
+    'o', { founders: [], contacts: () => contacts, transport: network.transport('o') });
+  await pass(1_000);
+  contacts.splice(0, 1, ...'abc');
+  network.narrow(source, 4);
+  const tookMs: number[] = [];
+  for (let step = 0; step < 400; step += 1) {
+    void all.get(leader)?.propose(new Uint8Array(300)).catch(() => 0);
+    const sinceMs = clock.monotonicMs();
+    const call = (): Promise<unknown> => observer[verb](new Uint8Array(1));
+    if (step % 10 === 0) call().then(() => tookMs.push(clock.monotonicMs() - sinceMs), () => 0);
+    await pass(STEP_MS);
+  }
+  expect([tookMs.length, Math.max(...tookMs)]).toEqual([40, expect.toSatisfy((ms) => ms < 2_500)]);
+});

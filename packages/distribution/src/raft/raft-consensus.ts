@@ -255,8 +255,8 @@ export class RaftConsensus implements Consensus {
       if (leader !== undefined && isFree) this.#pass(leader, this.#submissions.due(leader));
       const read = this.#reads.take();
       if (read !== undefined) this.#route.read(read, false);
-      const awaitsLog = this.#submissions.isWaiting || this.#reads.awaitsLog;
-      if (this.#route.isUnfed) this.#route.fetch(this.members(), this.#isWaiting, awaitsLog);
+      if (this.#route.isUnfed) this.#route.fetch(this.members(), this.#isWaiting,
+        Math.max(this.#submissions.awaitedTicks, this.#reads.awaitedTicks));
       this.#driver.work();
     });
   }

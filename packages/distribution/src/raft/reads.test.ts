@@ -73,12 +73,20 @@ it('READS-2: the latest read is repeated when the oldest is due, and confirms th
 
 it('SOURCE-4: a read awaits the log from the word of the leader until that is applied', () => {
   const reads = new Reads(0, 9);
-  const seen = [reads.awaitsLog];
-  reads.add({ resolve: () => undefined, reject: () => undefined });
-  const read = reads.take() ?? 0;
-  seen.push(reads.awaitsLog);
-  reads.confirm(read, 5, 4);
-  seen.push(reads.awaitsLog);
-  reads.settle(5);
-  expect([...seen, reads.awaitsLog]).toEqual([false, false, true, false]);
+  const add = (): number => {
+    reads.add({ resolve: () => undefined, reject: () => undefined });
+    const read = reads.take() ?? 0;
+    reads.tick('a');
+    return read;
+  };
+  const seen = [reads.awaitedTicks];
+  const [first, second] = [add(), add()];
+  seen.push(reads.awaitedTicks);
+  reads.confirm(first, 5, 4);
+  reads.confirm(second, 6, 4);
+  for (const applied of [4, 5, 6]) {
+    reads.settle(applied);
+    seen.push(reads.awaitedTicks);
+  }
+  expect(seen).toEqual([0, 0, 2, 1, 0]);
 });

@@ -52,9 +52,10 @@ export class Reads {
     return this.#calls;
   }
 
-  /** Whether one has the leader's word, and waits until that much is applied. */
-  get awaitsLog(): boolean {
-    return this.#reads.has(this.#confirmed);
+  /** The age of the oldest that has the leader's word and waits for the log; 0 without one. */
+  get awaitedTicks(): number {
+    const [oldest] = this.#reads.values();
+    return oldest?.index === undefined ? 0 : this.#ticks - oldest.tick;
   }
 
   /**

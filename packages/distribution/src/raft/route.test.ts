@@ -127,11 +127,8 @@ it('a leader keeps the ways back of 4,096 nodes at most', () => {
 });
 
 it.for([
-  ['goes to another', true, [], false],
-  ['stays on a detour', false, [], true],
-  ['stays after entries', true, [{ index: 1, term: 1, kind: 'empty' }], true],
-  ['stays after a snapshot', true, SNAPSHOT, true],
-] as const)('SOURCE-4: a node whose calls wait %s', ([, isConnected, news, isKept]) => {
+  ['goes to another', true, 2], ['stays on a detour', false, 1],
+] as const)('SOURCE-4: a node whose calls have waited for long %s', ([, isConnected, sources]) => {
   const asked: string[] = [];
   const status = { role: 'observer', term: 1, leader: 'a', committed: 0, lastIndex: 0 } as const;
   const route = new Route(
@@ -139,12 +136,11 @@ it.for([
     { status, fetch: (from) => void asked.push(from), read: () => undefined },
     { send: () => undefined, isConnected: () => isConnected },
   );
-  const log =
-    'data' in news ? { snapshot: news, entries: [] } : { snapshot: undefined, entries: news };
-  for (let question = 0; question < 5; question += 1) {
-    route.fetch(['a', 'b'], true, true);
-    const answer = { from: asked[question], to: 'own', term: 1, leader: 'a', committed: 1 };
-    route.hear({ kind: 'fetched', ...answer, ...log }, undefined);
+  for (let ticks = 0; ticks <= 20; ticks += 1) {
+    route.fetch(['a', 'b'], true, ticks);
+    const answer = { from: asked[ticks], to: 'own', term: 1, leader: 'a', committed: 0 };
+    route.hear({ kind: 'fetched', ...answer, snapshot: undefined, entries: [] }, undefined);
+    route.tick(true);
   }
-  expect([asked.length, new Set(asked).size]).toEqual([5, isKept ? 1 : 2]);
+  expect([asked.length, new Set(asked).size]).toEqual([21, sources]);
 });

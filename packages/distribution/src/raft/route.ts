@@ -102,8 +102,9 @@ export class Route {
   }
 
   /** Asks for the log, if it is time. @see Source.next */
-  fetch(members: readonly string[], isWaiting: boolean, awaitsLog = false): void {
-    const source = this.#source.next(members, isWaiting, awaitsLog);
+  fetch(members: readonly string[], isWaiting: boolean, awaitedTicks = 0): void {
+    // On a detour the calls go by the source, and would be lost with it.
+    const source = this.#source.next(members, isWaiting, this.#isDirect ? awaitedTicks : 0);
     if (source === undefined) return;
     this.#askedIndex = this.#node.status.committed;
     this.#node.fetch(source, isWaiting);
@@ -171,10 +172,8 @@ export class Route {
     const { leader, committed, snapshot, entries } = message;
     const first = snapshot ?? entries.at(0);
     const hasMore = committed > this.#node.status.committed;
-    // On a detour the calls go by that node, and would be lost with it.
-    const isEmpty = first === undefined && this.#isDirect;
     if (first !== undefined && first.index <= this.#askedIndex) this.#source.delayed(from);
-    else this.#source.answered(from, leader !== undefined, hasMore, isEmpty);
+    else this.#source.answered(from, leader !== undefined, hasMore);
     const isGuide = leader !== undefined && leader !== this.#id;
     this.#guide = isGuide ? { via: from, leader, ticks: 0 } : undefined;
   }

@@ -120,14 +120,14 @@ it('waits while the question is behind other bytes for who was asked, and for no
 });
 
 it.each([
-  ['eeeeeeee', [4, 8]], ['eeeneeee', [8]], ['eeereeee', [8]], ['rrrrrrrr', []],
-])('SOURCE-4: after the answers %s another is asked at %j', (answers, changes) => {
-  const { source } = sourceOf(['a', 'b']);
-  const asked = [source.next(MEMBERS, true, true)];
-  // Empty, with news, or empty when only the leader's word for a read is awaited.
-  for (const answer of answers) {
-    source.answered(asked.at(-1) ?? '', true, false, answer !== 'n');
-    asked.push(source.next(MEMBERS, true, answer !== 'r'));
+  [20, false, [4, 8]], [19, false, []], [20, true, []],
+])('SOURCE-4: a call of %i ticks, with more to come: %s', (awaitedTicks, hasMore, changes) => {
+  const { source, pass } = sourceOf(['a', 'b']);
+  const asked = [source.next(MEMBERS, true, awaitedTicks)];
+  for (let answers = 0; answers < 8; answers += 1) {
+    pass(5);
+    source.answered(asked.at(-1) ?? '', true, hasMore);
+    asked.push(source.next(MEMBERS, true, awaitedTicks));
   }
   expect([...asked.keys()].filter((at) => at > 0 && asked[at] !== asked[at - 1])).toEqual(changes);
 });

@@ -6,8 +6,8 @@ const PAUSE_TICKS = 5;
 const PATIENCE_TICKS = 10;
 /** Answers in a row without a leader, after which any node is asked once. */
 const UNLED_MAX = 4;
-/** Each has waited for half an election's time: together longer than a slow disk's commit. */
-const EMPTY_MAX = 4;
+/** For which a call awaits the log of one node: longer than a slow disk's commit. */
+const LAG_TICKS = 20;
 
 export interface SourceParts {
   readonly id: string;
@@ -26,8 +26,8 @@ export interface SourceParts {
  *   while bytes of a leader come: that is about to bring the same.
  * SOURCE-3: bytes that turn out to be another message count for nothing. A steady flow of those
  *   would keep a lost question from being repeated.
- * SOURCE-4: who has nothing new again and again while entries are awaited may lag itself, as behind
- *   a narrow line. Another is asked then.
+ * SOURCE-4: who has sent all it has, and not what a call has awaited for long, may lag itself, as
+ *   behind a narrow line. Another is asked then.
  */
 export class Source {
   readonly #parts: SourceParts;
@@ -43,8 +43,8 @@ export class Source {
   #unfedTicks = 0;
   /** Answers since one knew a leader. */
   #unled = 0;
-  /** Answers of one node that had nothing, while entries were awaited (SOURCE-4). */
-  #empty = 0;
+  /** Since the node that is asked was chosen. */
+  #keptTicks = 0;
 
   constructor(parts: SourceParts) {
     this.#parts = parts;
@@ -54,15 +54,16 @@ export class Source {
     this.#ticks += 1;
     this.#quietTicks += 1;
     this.#unfedTicks += 1;
+    this.#keptTicks += 1;
   }
 
   /**
    * Whom to ask now, if it is time; the same node as long as it answers and knows a leader.
    * @param members of the group; others are asked where none of these is known, and by SOURCE-1
    * @param isWaiting there are calls that wait
-   * @param awaitsLog some of them for entries, and not only for the leader's word
+   * @param awaitedTicks the age of the oldest that waits for entries, and not for the leader's word
    */
-  next(members: readonly string[], isWaiting: boolean, awaitsLog = false): string | undefined {
+  next(members: readonly string[], isWaiting: boolean, awaitedTicks = 0): string | undefined {
     const isDue = this.#isAnswered
       ? isWaiting || this.#hasMore || this.#ticks >= PAUSE_TICKS
       : Math.min(this.#ticks, this.#quietTicks) >= PATIENCE_TICKS;
@@ -73,13 +74,13 @@ export class Source {
     const isInDoubt = this.#unled > 0 && this.#unled % UNLED_MAX === 0;
     const choice = knownMembers.length > 0 && !isInDoubt ? knownMembers : known;
     if (choice.length === 0) return undefined;
-    if (!awaitsLog) this.#empty = 0;
-    const isUseful = this.#isAnswered && this.#empty < EMPTY_MAX;
+    const lags = !this.#hasMore && Math.min(awaitedTicks, this.#keptTicks) >= LAG_TICKS;
+    const isUseful = this.#isAnswered && !lags;
     const isKept = isUseful && this.#asked !== undefined && choice.includes(this.#asked);
     if (!isKept) {
       const others = choice.length > 1 ? choice.filter((id) => id !== this.#asked) : choice;
       this.#asked = others[this.#parts.random.below(others.length)];
-      this.#empty = 0;
+      this.#keptTicks = 0;
     }
     this.#isAnswered = false;
     this.#ticks = 0;
@@ -105,11 +106,9 @@ export class Source {
   /**
    * @param isLed whether who was asked knows a leader; if not, another may
    * @param hasMore whether it has more of the log than it has sent
-   * @param isEmpty whether it had nothing new, and another would do as well
    */
-  answered(from: string, isLed: boolean, hasMore: boolean, isEmpty = false): void {
+  answered(from: string, isLed: boolean, hasMore: boolean): void {
     if (from !== this.#asked) return;
-    this.#empty = isEmpty ? this.#empty + 1 : 0;
     this.#isAnswered = true;
     this.#hasMore = hasMore;
     this.#unled = isLed ? 0 : this.#unled + 1;

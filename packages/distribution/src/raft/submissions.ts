@@ -104,6 +104,13 @@ export class Submissions {
     return false;
   }
 
+  /** The age of the oldest of those; 0 without one. */
+  get awaitedTicks(): number {
+    const { clock, tickMs } = this.#options;
+    const oldest = this.#submissions.values().find(({ isDone }) => !isDone);
+    return oldest === undefined ? 0 : (clock.monotonicMs() - oldest.sinceMs) / tickMs;
+  }
+
   /** What was issued in this session and is not settled. */
   get issued(): readonly Pick<GroupCommand, 'kind' | 'ticket'>[] {
     return [...this.#submissions].map(([ticket, { kind }]) => ({ kind, ticket }));

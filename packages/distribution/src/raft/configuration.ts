@@ -1,5 +1,8 @@
 /** Majorities of a configuration. */
+import { DistributionError } from '../errors.js';
+import { requireText } from '../options.js';
 import type { Configuration, RaftStatus } from './contract.js';
+import { ID_LENGTH_MAX } from './options.js';
 
 /** An election that a node stands in. */
 export interface Election {
@@ -9,6 +12,22 @@ export interface Election {
 
 /** How an election stands. */
 export type Outcome = 'won' | 'lost' | 'open';
+
+/**
+ * A voter that is listed twice would count twice, and two of them could each be a majority.
+ * @throws DistributionError DISTRIBUTION_OPTION_INVALID
+ */
+export function requireRoles({ voters, learners }: Omit<Configuration, 'outgoing'>): void {
+  const listed = new Set<string>();
+  for (const id of [...voters, ...learners]) {
+    requireText('a member', id, ID_LENGTH_MAX);
+    if (listed.has(id)) {
+      throw new DistributionError('DISTRIBUTION_OPTION_INVALID',
+        `${id} is listed twice among the voters and learners`);
+    }
+    listed.add(id);
+  }
+}
 
 /** All who receive the log, each once. */
 export function membersOf({ voters, outgoing, learners }: Configuration): readonly string[] {

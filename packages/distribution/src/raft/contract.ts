@@ -5,7 +5,8 @@
 
 /**
  * Who takes part. Where `outgoing` is not empty the group is changing its voters, and what is
- * agreed needs a majority of both sets (§4.3). Learners receive the log and decide nothing.
+ * agreed needs a majority of both sets (§4.3). Learners receive the log and decide nothing. No
+ * id is twice among `voters` and `learners`.
  */
 export interface Configuration {
   readonly voters: readonly string[];
@@ -46,7 +47,10 @@ export interface Snapshot {
 /** What stable storage holds of a node, as `Ready` had it stored. */
 export interface StoredState {
   readonly hardState: HardState;
-  /** Of index 0 and term 0 where none was taken: its configuration is the one to begin with. */
+  /**
+   * A start restores from it: `committed` goes on after its index. Where none was taken it has
+   * index and term 0, and the founders as voters; on a node that joins a group, nobody.
+   */
   readonly snapshot: Snapshot;
   /** In order without gaps. Those that the snapshot stands for may be among them. */
   readonly entries: readonly Entry[];
@@ -139,7 +143,7 @@ export interface ConfirmedRead {
  * Work for the driver, in this order: send `urgent`; store `hardState`, then `snapshot` in place of
  * the whole log, then `entries` in place of whatever is stored from the first one's index on; sync;
  * send `messages`; restore from `snapshot`; then call `advance`. Meanwhile, at any time, apply
- * `committed` and then answer `reads`.
+ * `committed`. Keep each of `reads` until its `index` is applied, which may take later `Ready`s.
  *
  * READY-1: nothing of `messages` leaves before all that is to be stored is on stable storage. A
  *   crash before that may leave any part of it from its beginning.

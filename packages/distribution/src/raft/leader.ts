@@ -12,11 +12,10 @@
  *   does not wait for that one's log: if the heir loses, the others wait as after any election.
  */
 import { DistributionError } from '../errors.js';
-import { requireBytes, requireText } from '../options.js';
+import { requireBytes, requireInteger } from '../options.js';
 import type { Configuration, Entry, Letter, RaftMessage } from './contract.js';
-import { agreedIndex, isVoter, membersOf, outcomeOf } from './configuration.js';
+import { agreedIndex, isVoter, membersOf, outcomeOf, requireRoles } from './configuration.js';
 import { FollowerProgress } from './follower-progress.js';
-import { ID_LENGTH_MAX } from './options.js';
 import type { ResolvedRaftNodeOptions } from './options.js';
 import type { RaftLog } from './raft-log.js';
 import { sizeOf } from './raft-log.js';
@@ -90,9 +89,10 @@ export class Leader {
     return this.append({ kind: 'command', data });
   }
 
-  /** @throws DistributionError DISTRIBUTION_CHANGE_PENDING */
+  /** @throws DistributionError DISTRIBUTION_OPTION_INVALID, DISTRIBUTION_CHANGE_PENDING */
   reconfigure(voters: readonly string[], learners: readonly string[]): void {
-    for (const id of [...voters, ...learners]) requireText('a member', id, ID_LENGTH_MAX);
+    requireInteger('voters.length', voters.length, { min: 1, max: 2 ** 20 });
+    requireRoles({ voters, learners });
     const { log, options, term } = this.#parts;
     const { index, configuration } = log.latest;
     const isLeading = log.termOf(log.committed) === term;
@@ -102,7 +102,7 @@ export class Leader {
     }
     const outgoing = configuration.voters;
     const isSame = voters.length === outgoing.length && voters.every((id) => outgoing.includes(id));
-    const next = { voters, outgoing: isSame ? [] : outgoing, learners };
+    const next = { voters: [...voters], outgoing: isSame ? [] : outgoing, learners: [...learners] };
     this.append({ kind: 'configuration', configuration: next });
   }
 
@@ -189,7 +189,13 @@ export class Leader {
     this.#announced = this.#parts.log.committed;
   }
 
+  /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
   transferTo(id: string): void {
+    const { log, options } = this.#parts;
+    if (id === options.id || !isVoter(log.latest.configuration, id)) {
+      throw new DistributionError('DISTRIBUTION_OPTION_INVALID',
+        `${options.id} can hand its lead only to another voter, which ${id} is not`);
+    }
     this.#thrift.end();
     this.transfer = { to: id, ticks: 0 };
     this.#offerTransfer();

@@ -1,7 +1,7 @@
 import type { Storage } from '@ganglion/runtime/contract';
 import { DistributionError } from '../errors.js';
 import { sealCounts, unsealCounts } from '../sealed.js';
-import { claim, writeRecord } from './member-record.js';
+import { claim, RECORD_FILE, writeRecord } from './member-record.js';
 import type { ResolvedRaftOptions } from './raft-options.js';
 import { RaftStore } from './raft-store.js';
 
@@ -30,9 +30,11 @@ export async function openDisk(options: ResolvedRaftOptions): Promise<MemberDisk
   }
   let opened: RaftStore | undefined;
   try {
-    const { origin } = await claim(storage, id, group);
-    // The log comes first, then the boot, then what the log holds: so each proves the one before.
+    // Record, log, boot, what the log holds: they come in this order, so each proves those before.
     const hasBoot = await storage.read(BOOT_FILE) !== undefined;
+    if (hasBoot && await storage.read(RECORD_FILE) === undefined)
+      throw missing(RECORD_FILE, "this log could be taken for another member's or group's");
+    const { origin } = await claim(storage, id, group);
     if (hasBoot && (await storage.list(`${NAME}/log-`)).length === 0)
       throw missing(`${NAME}/log-*`, 'this member would forget what it promised');
     const store = (opened =

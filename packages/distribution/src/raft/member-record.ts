@@ -6,7 +6,7 @@ import { DistributionError } from '../errors.js';
 import { seal, unseal } from '../sealed.js';
 import { NONE } from './group-message.js';
 
-const FILE = 'raft/id';
+export const RECORD_FILE = 'raft/id';
 
 export interface MemberRecord {
   readonly id: string;
@@ -19,7 +19,7 @@ export interface MemberRecord {
 const form: Form<MemberRecord> = record({ id: text, group: text, origin: count });
 
 export function writeRecord(storage: Storage, member: MemberRecord): Promise<void> {
-  return storage.replace(FILE, seal(encode(form, member)));
+  return storage.replace(RECORD_FILE, seal(encode(form, member)));
 }
 
 /**
@@ -27,7 +27,7 @@ export function writeRecord(storage: Storage, member: MemberRecord): Promise<voi
  * @throws DistributionError DISTRIBUTION_STORAGE_IN_USE, DISTRIBUTION_LOG_CORRUPT
  */
 export async function claim(storage: Storage, id: string, group: string): Promise<MemberRecord> {
-  const file = await storage.read(FILE);
+  const file = await storage.read(RECORD_FILE);
   // Earlier versions wrote the id alone.
   if (file === undefined || Buffer.from(id).equals(file)) {
     const first = { id, group, origin: NONE };
@@ -36,7 +36,7 @@ export async function claim(storage: Storage, id: string, group: string): Promis
   }
   const contents = unseal(file);
   if (contents === undefined) {
-    const message = `${FILE} is not what a Raft node writes`;
+    const message = `${RECORD_FILE} is not what a Raft node writes`;
     throw new DistributionError('DISTRIBUTION_LOG_CORRUPT', message);
   }
   const known = decode(form, contents);

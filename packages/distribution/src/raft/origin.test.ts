@@ -115,14 +115,30 @@ const SNAPSHOT: GroupMessage = {
   },
 };
 
-it.for<[string, GroupMessage, number]>([
+function append(previousIndex: number, term = 1): GroupMessage {
+  const entries = [{ index: previousIndex + 1, term, kind: 'empty' }] as const;
+  const previousTerm = Math.min(previousIndex, 1);
+  return { ...FROM_A, term, kind: 'append', previousIndex, previousTerm, entries, committed: 0 };
+}
+
+const LATER: GroupMessage = { ...FROM_A, term: 2, kind: 'heartbeat', committed: 0, round: 1 };
+const FETCHED: GroupMessage = {
+  ...FROM_A, kind: 'fetched', snapshot: undefined, leader: undefined, committed: 1,
+  entries: [{ index: 1, term: 1, kind: 'empty' }],
+};
+
+it.for<[string, GroupMessage | GroupMessage[], number]>([
+  ['the first entry', append(0), 7],
+  ['a later entry', append(1), NONE],
+  ['the first entry of a deposed leader', [LATER, append(0)], NONE],
+  ['what was fetched in an earlier term', [LATER, FETCHED], 7],
   ['a snapshot', SNAPSHOT, 7],
   ['one for another node', { ...SNAPSHOT, to: 'c' }, NONE],
   ['an append without entries', {
     ...FROM_A, kind: 'append', previousIndex: 1, previousTerm: 1, entries: [], committed: 0,
   }, NONE],
   ['a heartbeat', { ...FROM_A, kind: 'heartbeat', committed: 0, round: 1 }, NONE],
-])('ORIGIN-2: what %s leaves on the disk of an empty log', async ([, message, origin]) => {
+])('ORIGIN-2: what %s leaves on the disk of an empty log', async ([, sent, origin]) => {
   const { members, time, network } = scene();
   const storage = memoryStorage();
   await members.start('b', { storage });
@@ -134,8 +150,9 @@ it.for<[string, GroupMessage, number]>([
   };
   const descent = { group: NONE, origin: 7 };
   const handler = { onFrame: () => undefined, onClose: () => undefined };
-  void network.transport('a').connect('b', handler)
-    .then((connection) => connection.send(encodeMessage(message, undefined, descent)));
+  void network.transport('a').connect('b', handler).then((connection) => {
+    for (const each of [sent].flat()) connection.send(encodeMessage(each, undefined, descent));
+  });
   await time.run(100);
   const kept = members.stop('b').then(() => claim(storage, 'b', ''));
   await time.run(100);
@@ -211,4 +228,22 @@ it.for(['', 'b\0'])('names a raft/id that holds %j as damaged', async (contents)
     code: 'DISTRIBUTION_LOG_CORRUPT',
     message: 'in the storage memory, raft/id is not what a Raft node writes',
   });
+});
+
+it('refuses a storage that has lost raft/id, and with it the group of its log', async () => {
+  const { members, restart } = scene();
+  const storage = memoryStorage();
+  await members.start('a', { founders: ['a'], group: 'staging', storage });
+  await storage.remove('raft/id');
+  await expect(restart('a', { group: 'live', storage })).rejects.toMatchObject({
+    code: 'DISTRIBUTION_LOG_CORRUPT', message: expect.stringContaining('raft/id is missing'),
+  });
+});
+
+it('a founder that is listed twice has one vote', async () => {
+  const { members, put } = scene();
+  const a = await members.start('a', { founders: ['a', 'a', 'b'] });
+  await expect(put(a, 'alone')).rejects.toThrow('it has not ended');
+  await members.start('b', { founders: ['b', 'a', 'b'] });
+  expect(await put(a, 'with b')).toBe(2);
 });

@@ -27,9 +27,11 @@ function hashOf(names: readonly string[]): number {
   return createHash('sha256').update(text).digest().readUIntLE(0, HASH_BYTES) + 1;
 }
 
-function hasLog(message: GroupMessage): boolean {
+/** Whether an empty log takes something of it, on a node in this term. */
+function beginsLog(message: GroupMessage, term: number): boolean {
+  if (!('term' in message) || (message.kind !== 'fetched' && message.term < term)) return false;
   if ('snapshot' in message && message.snapshot !== undefined) return true;
-  return 'entries' in message && message.entries.length > 0;
+  return 'entries' in message && message.entries[0]?.index === 1;
 }
 
 /** See the file's header. */
@@ -63,7 +65,8 @@ export class Origin {
     if (origin !== present && origin !== NONE && present !== NONE)
       throw this.#refusal(message, 'other founders');
     scrutinised(message, this.#node);
-    if (this.#isEmpty && message.to === this.#options.id && hasLog(message)) {
+    const isFirst = this.#isEmpty && beginsLog(message, this.#node.status.term);
+    if (isFirst && message.to === this.#options.id) {
       this.#origin = origin;
       this.#disk.keepOrigin(origin);
     }

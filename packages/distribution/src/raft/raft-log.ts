@@ -7,7 +7,7 @@
  *   that entry is replaced (§4.1).
  */
 import assert from 'node:assert/strict';
-import { isVoter } from './configuration.js';
+import { isVoter, requireRoles } from './configuration.js';
 import type { Configuration, Entry, Snapshot, StoredState } from './contract.js';
 import type { ResolvedRaftNodeOptions } from './options.js';
 
@@ -33,6 +33,7 @@ export class RaftLog {
   #applied: number;
 
   constructor({ snapshot, entries }: Pick<StoredState, 'snapshot' | 'entries'>) {
+    requireRoles(snapshot.configuration);
     const [first] = entries;
     this.#snapshot = snapshot;
     this.#before = placeOf(snapshot);

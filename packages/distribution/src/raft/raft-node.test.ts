@@ -213,6 +213,27 @@ describe('CLUSTER-C7: the log', () => {
     expect(() => wire.node('a').reconfigure(['a'], [7 as never])).toThrow('a member is 7');
   });
 
+  it.for<[string, (node: RaftNode) => unknown]>([
+    ['a is listed twice', (node) => node.reconfigure(['a', 'a', 'b'], [])],
+    ['b is listed twice', (node) => node.reconfigure(['a', 'b'], ['b'])],
+    ['c is listed twice', () => new RaftWire(RaftNode, ['c', 'c', 'd'])],
+    ['voters.length is 0', (node) => node.reconfigure([], ['a'])],
+    ['which a is not', (node) => node.transferLeadership('a')],
+    ['which d is not', (node) => node.transferLeadership('d')],
+  ])('refuses in one sentence: %s', ([text, call]) => {
+    expect(() => call(led().node('a'))).toThrow(expect.objectContaining({
+      code: 'DISTRIBUTION_OPTION_INVALID', message: expect.stringContaining(text),
+    }));
+  });
+
+  it('keeps the members that it was given, whatever becomes of their lists', () => {
+    const node = led().node('a');
+    const [voters, learners] = [['a', 'b'], ['c']];
+    node.reconfigure(voters, learners);
+    learners.push(...voters.splice(1));
+    expect(node.log.latest.configuration).toMatchObject({ voters: ['a', 'b'], learners: ['c'] });
+  });
+
   it('refuses commands beyond the bytes that may wait, and where nobody leads', () => {
     const wire = led({ uncommittedBytesMax: 8 });
     wire.propose('a', '12345');

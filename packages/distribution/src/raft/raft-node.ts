@@ -114,7 +114,6 @@ export class RaftNode {
    *   change, or the leader's first entry, is not committed; DISTRIBUTION_OPTION_INVALID
    */
   reconfigure(voters: readonly string[], learners: readonly string[]): void {
-    assert(voters.length > 0 && !voters.some((id) => learners.includes(id)), 'a role for each');
     this.#requireLeader().reconfigure(voters, learners);
   }
 
@@ -148,11 +147,12 @@ export class RaftNode {
     this.#leader?.economize();
   }
 
-  /** Hands leadership to a voter once its log is equal; given up after an election's time. */
+  /**
+   * Hands leadership to another voter once its log is equal; given up after an election's time.
+   * @throws DistributionError DISTRIBUTION_NOT_LEADER, DISTRIBUTION_OPTION_INVALID
+   */
   transferLeadership(to: string): void {
-    const leader = this.#requireLeader();
-    assert(to !== this.id && isVoter(this.#log.latest.configuration, to), `${to} may lead`);
-    leader.transferTo(to);
+    this.#requireLeader().transferTo(to);
   }
 
   /** Steps down. Gives the message, if any, that has an heir stand at once; it needs no disk. */

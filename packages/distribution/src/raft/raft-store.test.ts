@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { memoryStorage, seededRandom } from '@ganglion/runtime';
-import type { Storage } from '@ganglion/runtime/contract';
+import type { Log, Storage } from '@ganglion/runtime/contract';
 import { SimulatedDisk, virtualTime } from '@ganglion/runtime/testing';
 import { expect, it, vi } from 'vitest';
 import { FailingStorage, PowerFailure } from '../fixtures/failing-storage.js';
@@ -356,4 +356,20 @@ it('is closed only after a write that it waits for, also without a save', async 
   const closedMs = store.close().then(() => time.clock.monotonicMs());
   await time.run(200);
   expect(await closedMs).toBe(100);
+});
+
+it('leaves no rejection unheard when both logs fail, the second at once', async () => {
+  const time = virtualTime();
+  const storage = memoryStorage();
+  const opened = vi.spyOn(storage, 'openLog');
+  const store = await open(storage, time.timers);
+  await store.save(readyWith({ entries: [command(1, 1)] }));
+  void store.compact({ index: 1, term: 1, configuration, data: data('') });
+  vi.spyOn(storage, 'replace').mockReturnValue(Promise.withResolvers<void>().promise);
+  await time.run(1);
+  const [log, next] = await Promise.all(opened.mock.results.map(({ value }) => value as Log));
+  log.sync = () => Promise.reject(new Error('the disk is full'));
+  next.append = () => expect.unreachable('the disk is full');
+  await expect(store.save(readyWith({ entries: [command(2, 1)] }))).rejects.toThrow('is full');
+  await time.run(1); // the test run fails by one that nobody hears
 });

@@ -13,9 +13,7 @@ import type { Form } from '../binary.js';
 import { count, decode, encodeView, listOf, optional, record } from '../binary.js';
 import { DistributionError } from '../errors.js';
 import { sealInSlices, unseal } from '../sealed.js';
-import type {
-  Configuration, Entry, HardState, Ready, Snapshot, StoredState,
-} from './contract.js';
+import type { Entry, HardState, Ready, Snapshot, StoredState } from './contract.js';
 import { entryForm, hardStateForm, snapshotForm } from './forms.js';
 import { inParts } from './in-parts.js';
 import { LogFloor } from './log-floor.js';
@@ -101,7 +99,7 @@ export class RaftStore {
   static async open(options: RaftStoreOptions): Promise<RaftStore> {
     const { storage, name, founders } = options;
     const file = await storage.read(`${name}/snapshot`);
-    const configuration: Configuration = { voters: founders, outgoing: [], learners: [] };
+    const configuration = { voters: [...new Set(founders)], outgoing: [], learners: [] };
     const founding = { index: 0, term: 0, configuration, data: new Uint8Array() };
     const { log: generation, snapshot } = file === undefined
       ? { log: 0, snapshot: founding }
@@ -169,9 +167,10 @@ export class RaftStore {
       if (this.#aheadBytes > AHEAD_BYTES_MAX) await this.#compaction;
     }
     this.#note({ hardState, entries });
-    const written = this.#write(this.#log, { hardState, entries });
-    if (this.#nextLog === undefined) await written;
-    else await Promise.all([written, this.#write(this.#nextLog, { hardState, entries })]);
+    const write = (log: Log): Promise<void> => this.#write(log, { hardState, entries });
+    if (this.#nextLog === undefined) await write(this.#log);
+    // Were the second to throw, nobody would hear the first reject.
+    else await Promise.all([write(this.#log), Promise.try(write, this.#nextLog)]);
     if (entries.some(({ kind }) => kind === 'configuration')) await this.#floor.raise();
     else this.#floor.raiseLater();
   }

@@ -109,11 +109,16 @@ export class RelationExits {
     const { records } = this;
     const other = records.actorOf(node ^ 1);
     const side = 1 - (node & 1);
+    const before = records.stateOf(node >> 1);
+    const isSevered =
+      queuerOf(before) !== 0 && receiverOf(before) === side && (before & Flag.gone) === 0;
+    if (isSevered) return void this.telling.unlist(node);
     const key = `${other.low} ${other.high}`;
     const isFirst = !linked.has(key);
     let tells = false;
-    // News for the other are written by this actor's owner only.
-    Atomics.store(this.words, records.at(node >> 1) + event + side, exit);
+    // News for the other are written by this actor's owner only. Their reader ends the link first.
+    if ((before & Flag.alive) !== 0)
+      Atomics.store(this.words, records.at(node >> 1) + event + side, exit);
     this.telling.queue(node ^ 1, other, (state) => {
       const rest = state & ~listedBit(node & 1);
       const hasNews = queuerOf(state) !== 0;

@@ -57,6 +57,13 @@ function restartAndEnd(words: Int32Array): void {
   end(words, TARGET, exitEvent('killed', true, 2));
 }
 
+function severAndEnd(words: Int32Array): void {
+  const relations = relationsOf(words, TARGET);
+  relations.make(TARGET, WATCHER, true);
+  relations.sever(TARGET, WATCHER, KILLED);
+  end(words, TARGET, exitEvent('killed', true, 2));
+}
+
 /** The steps of NewsTurns; notes the incarnation of each exit, which is 0 for `noActor`. */
 function hear(words: Int32Array, note: (incarnation: number) => void): void {
   const relations = relationsOf(words, WATCHER);
@@ -133,4 +140,8 @@ describe.each([['link', true], ['monitor', false]])('a %s', (_, isLink) => {
     const heard = isLink ? ['0', '1', '2'] : ['0', '1,2', '2'];
     expect(heardIn([watch, restartAndEnd])).toEqual(heard);
   });
+});
+
+it('RELATIONS-3: a severed link keeps its reason, whenever that is read', () => {
+  expect(heardIn([(words, { note }) => hear(words, note), severAndEnd])).toEqual(['1']);
 });

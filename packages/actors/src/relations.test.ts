@@ -4,6 +4,7 @@ import { actor } from './behaviour.js';
 import type { AnyBehaviour, ExitRequest, IsolateSelf } from './contract/behaviour.js';
 import type { ActorRef } from './contract/ref.js';
 import type { DownEvent, ExitNews } from './contract/relations.js';
+import { exitEvent } from './exit-event.js';
 import { f64, u32 } from './kinds.js';
 import { ThreadBlock } from './layouts.js';
 import { exitSignal, Signal } from './phases.js';
@@ -761,4 +762,20 @@ test('settle follows an exit along any number of links', async () => {
     await run(chain[at], (self) => self.link(system.on(at % 2, next)));
   await exit(chain[0]);
   expect(system.exits).toHaveLength(40);
+});
+
+test.for([
+  [false, ['normal']], [true, ['normal', 'killed']],
+] as const)('RELATIONS-3: a severed link keeps its reason; linked anew: %s', async (row) => {
+  const [one, other] = [watcher(), plain(1)];
+  const [own, far] = [wordsOf(one), wordsOf(other)];
+  await run(one, (self) => self.link(other));
+  const { relations } = system.workers[1].thread;
+  relations.sever(far, own, exitEvent('normal', true, 0));
+  if (row[0]) relations.make(far, own, true);
+  system.exit(other, 'killed');
+  system.step(1);
+  await system.settle();
+  const heard = told().map((line) => line.split(' ')[2]);
+  expect([heard, used()]).toEqual([row[1], 0]);
 });

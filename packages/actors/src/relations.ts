@@ -13,7 +13,8 @@
  *   one by one; the oldest counts those before it. The exit is written before the mark that queues
  *   the news; the reader clears the mark, then reads. So no exit stays unseen.
  * RELATIONS-3: a link is over with the first exit of either actor; of two exits at the same time
- *   one wins the state word. Of several links of the same two actors one tells.
+ *   one wins the state word. Of several links of the same two actors one tells. One that was
+ *   severed keeps its reason, whatever exit follows.
  * RELATIONS-4: the list of an actor that ends for good is closed after its id has changed. An end
  *   that was offered before is settled then, a later one is refused to its maker; who has offered
  *   looks at the id again, for the list may be the next actor's. So a relation with an actor that

@@ -4,8 +4,8 @@
  * SHUTDOWN-1: a node that leaves is a member until its actors have ended, for the others take
  *   nothing from one that is gone. So it hands over, stops, and asks for the decision last.
  * SHUTDOWN-2: there is no way back from that, so it begins only when a majority has answered.
- * SHUTDOWN-3: in a stop, mail for a name or a key waits briefly for its actor to be found: this
- *   node may just have handed it over.
+ * SHUTDOWN-3: in a stop, mail and exit signals wait briefly for their actor to be found: this node
+ *   may just have spawned it, or handed it over.
  * SHUTDOWN-4: nodes that it has sent to before hear at once that it goes, and choose it no more for
  *   its load. Nothing waits for that: one of them may just have died.
  * SHUTDOWN-5: they hear of a shutdown in the stop of a leave as of `nodeLost`. A supervisor would
@@ -27,10 +27,10 @@ import type { HandOns } from './hand-ons.js';
 import type { IncomingMail } from './incoming.js';
 import type { Letters } from './letters.js';
 import type { OutgoingMail } from './outgoing.js';
-import type { StandIn } from './peer.js';
 import type { Peers } from './peers.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 import type { Reception } from './reception.js';
+import type { Requests } from './requests.js';
 import type { StandIns } from './stand-ins.js';
 import { until } from './until.js';
 
@@ -38,7 +38,8 @@ import { until } from './until.js';
 const ALONE_MS = 1_000;
 /** That a stop gives a leave which is under way, to be confirmed and to hand over. */
 const LEAVE_GRACE_MS = 3_000;
-const NEXT_HOLDER_MS = 1_000;
+/** See SHUTDOWN-3. */
+const SEARCH_MS = 1_000;
 const ASK_THREAD = MessageSlot.plain.askThread - MessageSlot.offset.inline / 4;
 
 export interface DepartureParts {
@@ -51,6 +52,7 @@ export interface DepartureParts {
   readonly incoming: IncomingMail;
   readonly reception: Reception;
   readonly letters: Letters;
+  readonly requests: Requests;
   readonly handOns: HandOns;
   readonly clusterActors: ClusterActors;
 }
@@ -94,6 +96,7 @@ export class Departure {
 
   /** Before the workers end: what they would not handle any more goes back (DRAIN-3). */
   refuseMail(): void {
+    this.#parts.requests.close();
     this.#parts.incoming.close((own) => this.#isLeaving && this.#isPassedOn(own));
   }
 
@@ -102,7 +105,7 @@ export class Departure {
     const { thread, peers, clusterActors } = this.#parts;
     await this.#giveLeasesBack();
     if (this.#onDecided !== undefined) this.#onDecided(await this.#decide());
-    else await this.#awaitNextHolders();
+    else await this.#awaitActors();
     clusterActors.close();
     await drainReturns(thread, peers, () => {
       this.#refuseStuck();
@@ -124,28 +127,28 @@ export class Departure {
       if (peer !== peers.self && peer.givenBytes > 0) peer.send(FrameKind.departing, {});
   }
 
-  /** False for the actor of a name or a key, when all nodes go. */
-  #mayBeFound(standIn: StandIn): boolean {
-    const { peers, clusterActors } = this.#parts;
-    return clusterActors.keyOf(standIn) === undefined || peers.all.some((one) => !one.isDeparting);
+  /** The actor of a name or a key is sought for mail, unless all nodes go. See also DRAIN-2. */
+  get #isSearching(): boolean {
+    const { peers, standIns, clusterActors } = this.#parts;
+    return standIns.awaiting.some((one) => (clusterActors.keyOf(one) === undefined
+      ? this.#isLeaving || one.peer.state === 'alive'
+      : standIns.hasMail(one) && peers.all.some((peer) => !peer.isDeparting)));
   }
 
   /** Resolves with the reason if the node has not left. */
   async #decide(): Promise<string | undefined> {
-    const { thread, seat, peers, standIns, outgoing, incoming, handOns } = this.#parts;
+    const { thread, seat, peers, outgoing, incoming, handOns } = this.#parts;
     await drain(thread, peers, () => this.#hasMail() || outgoing.held.awaitsActor ||
-      standIns.awaiting.some((one) => this.#mayBeFound(one)) || handOns.areOpen ||
-      incoming.waitsFor((own) => this.#isPassedOn(own)));
+      this.#isSearching || handOns.areOpen || incoming.waitsFor((own) => this.#isPassedOn(own)));
     return seat.leave().then(() => void (this.isOut = true), (error: unknown) =>
       `node ${seat.id} has stopped, and the others may still count on it: ${textOf(error)}`);
   }
 
   /** See SHUTDOWN-3. Until mail has been looked at, its stand-in may still have the last actor. */
-  #awaitNextHolders(): Promise<void> {
-    const { thread, standIns, outgoing, clusterActors } = this.#parts;
-    const waits = (): boolean => outgoing.hasMail || standIns.awaiting
-      .some((one) => clusterActors.keyOf(one) !== undefined && this.#mayBeFound(one));
-    return until(thread, NEXT_HOLDER_MS, () => this.isOut || this.#isAlone || !waits());
+  #awaitActors(): Promise<void> {
+    const { thread, outgoing } = this.#parts;
+    const waits = (): boolean => outgoing.hasMail || this.#isSearching;
+    return until(thread, SEARCH_MS, () => this.isOut || this.#isAlone || !waits());
   }
 
   /** The last node of a cluster that stops has no majority, and nobody who waits for them. */

@@ -2,8 +2,8 @@
 import { expect, test, vi } from 'vitest';
 import type { ActorRef } from '../contract/ref.js';
 import { countDeadLetters } from '../dead-letters.js';
-import { far, fillHeap, Link, Total } from '../fixtures/near-node.js';
-import { CONTROL_THREAD } from '../phases.js';
+import { FAR, far, fillHeap, Link, Total } from '../fixtures/near-node.js';
+import { CONTROL_THREAD, reasonNumber } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { drainInbox, failedOutcome } from '../reply.js';
 import { SteppedControl } from '../testing/stepped-control.js';
@@ -140,11 +140,11 @@ test.for(['not found', 'paused'])('DRAIN-3: asks fail whose actor is %s', async 
     link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
     link.receive(FrameKind.pause, far(7));
   }
-  link.receive(FrameKind.ask, { ...idOf(total), detail: GET, fromLow: 900 });
+  link.receive(FrameKind.ask, { ...idOf(total), detail: GET, fromLow: 5_000 });
   const own = total.ask.get().catch((error: unknown) => error);
   await pass(5);
   control.stop();
-  await pass(100);
+  await pass(state === 'paused' ? 100 : 1_100);
   expect(link.last(FrameKind.reply).payload[0]).toBe(failedOutcome('ACTORS_UNREACHABLE', '')[1][0]);
   drainInbox(system.main);
   expect(await own).toMatchObject({ code: 'ACTORS_SYSTEM_STOPPED' });
@@ -282,4 +282,50 @@ test.for(['left', 'removed'])('DRAIN-3: who is out (%s) waits for nothing', asyn
   }
   await pass(20);
   expect(closes).toEqual([1]);
+});
+
+/** Half a second into a stop with an exit signal for a spawn that is not answered. */
+async function stopping(state: 'alive' | 'suspect') {
+  const made = scene();
+  const { system, link, control, pass } = made;
+  const total = system.spawnOn('far', Total);
+  await pass(5);
+  system.exit(total, 'shutdown');
+  link.handler?.changed({ id: 'far', number: FAR, state });
+  link.handler?.changed({ id: 'third', number: 9, state: 'alive' });
+  control.stop();
+  await pass(500);
+  return made;
+}
+
+test('SHUTDOWN-3: an exit signal waits for the answer to its spawn', async () => {
+  const { link, closes, pass } = await stopping('alive');
+  expect(closes).toEqual([]);
+  link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+  await pass(20);
+  expect([closes, link.last(FrameKind.signal)]).toMatchObject([[0], far(7)]);
+});
+
+test('DRAIN-2: but not for that of a suspect node', async () => {
+  expect((await stopping('suspect')).closes).toEqual([0]);
+});
+
+test.for([
+  ['stop', 'shutdown'], ['leave', 'nodeLost'],
+] as const)('REQUEST-4: a spawn that comes late in a %s ends as %s', async ([how, reason]) => {
+  const { system, link, control, pass } = scene();
+  const total = system.spawnOn('far', Total);
+  total.tell.add({ by: 1 }); // which holds the node up
+  await pass(5);
+  link.receive(FrameKind.behaviour, link.last(FrameKind.behaviour));
+  const spawn = link.last(FrameKind.spawn);
+  void control[how]();
+  await pass(100);
+  link.receive(FrameKind.spawn, spawn);
+  link.receive(FrameKind.find, { ...spawn, number: 77, payload: Buffer.from('name') });
+  await pass(5);
+  expect(link.sent.slice(-2)).toMatchObject([
+    { kind: FrameKind.missing, number: spawn.number, detail: reasonNumber(reason) },
+    { kind: FrameKind.missing, number: 77, detail: reasonNumber('noActor') },
+  ]);
 });

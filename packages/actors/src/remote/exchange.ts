@@ -137,7 +137,7 @@ export class Exchange {
     }));
     this.departure = new Departure({
       thread, seat, peers, standIns, ready, outgoing, incoming, handOns, clusterActors,
-      reception, letters,
+      reception, letters, requests,
     });
     for (const neighbour of seat.neighbours()) this.#changed(neighbour);
     seat.take({

@@ -5,6 +5,8 @@
  * REQUEST-1: every request ends: with its actor, or with the end of its stand-in or of its node.
  * REQUEST-2: an actor that was started for a stand-in which has ended meanwhile is killed.
  * REQUEST-3: an actor is watched before it can start, so that no exit is too early for its reason.
+ * REQUEST-4: a node that has shut its actors down starts none for others. It would take no mail,
+ *   and might never get its `terminate`.
  */
 import type { ExitReason } from '../contract/behaviour.js';
 import { ActorsError, textOf } from '../errors.js';
@@ -47,6 +49,7 @@ export class Requests {
   /** The same the other way round: a stand-in waits for one answer at a time. */
   readonly #numbers = new Map<StandIn, number>();
   #last = 0;
+  #isClosed = false;
 
   constructor(parts: RequestsParts) {
     this.#parts = parts;
@@ -115,11 +118,20 @@ export class Requests {
     for (const standIn of this.#pending.values()) if (standIn.peer === peer) this.forget(standIn);
   }
 
+  /** See REQUEST-4. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
   /** Starts or finds an actor for another node, and answers. @returns the actor */
   serve(peer: Peer, frame: Frame): IdWords | undefined {
     const behaviour = peer.behaviours.get(frame.detail);
     if (behaviour === undefined) {
       this.#miss(peer, frame, 'behaviourUnknown', 'the node has another version of its behaviour');
+      return undefined;
+    }
+    if (this.#isClosed && frame.kind === FrameKind.spawn) {
+      this.#miss(peer, frame, peer.reasonFor('shutdown'), 'its node stops');
       return undefined;
     }
     try {

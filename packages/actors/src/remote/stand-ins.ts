@@ -62,10 +62,10 @@ export class StandIns {
     return [...this.#byIndex.values()].filter((standIn) => standIn.peer === peer);
   }
 
-  /** Those whose mail waits for an actor to be found. Their peer may be that of the last one. */
+  /** Those whose mail or signals wait for an actor. Their peer may be that of the last one. */
   get awaiting(): readonly StandIn[] {
     return [...this.#byIndex.values()].filter((standIn) =>
-      standIn.actor === undefined && this.hasMail(standIn));
+      standIn.actor === undefined && (standIn.exits !== 0 || this.hasMail(standIn)));
   }
 
   /** Those whose mail waits for an actor, for room at it, or for a silent node. */

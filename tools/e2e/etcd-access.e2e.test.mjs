@@ -149,7 +149,7 @@ describe.skipIf(!present.includes('etcd'))('etcd()', () => {
   it('WRITER-1: keeps to the limits of an etcd that takes less at once', async () => {
     const { endpoints } = await start(['--max-txn-ops=32', '--max-request-bytes=100000']);
     const consensus = await node({ endpoints, retryMs: 20 });
-    const sizes = Array.from({ length: 100 }, (_, at) => (at === 50 ? 200_000 : 1));
+    const sizes = Array.from({ length: 100 }, (_, at) => (at === 50 ? 200_000 : 40_000 * (at % 2)));
     const outcomes = await Promise.all(sizes.map((size) =>
       consensus.propose(new Uint8Array(size)).catch(({ message }) => message)));
     const indices = Array.from({ length: 99 }, (_, at) => at + 1);

@@ -170,6 +170,14 @@ it('fails when a silent etcd turns out to be wiped', async () => {
   expect(failures).toMatchObject([{ message: 'its revision is 0, and has been 5' }]);
 });
 
+it('fails when one that refuses a watch turns out to be wiped', async () => {
+  let keys = [group(0, 5)];
+  const { tick, failures } = await following(() => keys);
+  keys = [];
+  await (await tick()).write({ canceled: true, cancel_reason: 'permission denied' });
+  expect(failures).toMatchObject([{ message: 'its revision is 0, and has been 5' }]);
+});
+
 it('begins anew, without the pages so far, if etcd compacts while it reads', async () => {
   const { gateway, feed, view } = await following(() => [group(0, 5)]);
   const body = { header: { revision: '5' }, kvs: [entry('turns/"gone"', 'x', 5)], more: true };

@@ -23,7 +23,7 @@ export type Answer<Body> =
   | { readonly kind: 'lost'; readonly reason: string };
 
 /** Codes of gRPC. */
-export const INVALID_ARGUMENT = 3;
+const INVALID_ARGUMENT = 3;
 export const NOT_FOUND = 5;
 /** etcd carries out the transaction that fills its space, and then says that it has none. */
 export const RESOURCE_EXHAUSTED = 8;

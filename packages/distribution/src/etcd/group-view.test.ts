@@ -118,8 +118,8 @@ it.for<[string, number, object]>([
 
 it('keeps the time of the founding where an earlier version leaves it out', () => {
   const seen = view();
-  seen.load([change(3, GROUP, FOUNDED)], 3);
-  seen.apply([group(4, 1, 1)]);
+  seen.load([group(2, 1, 1)], 2);
+  seen.apply([change(3, GROUP, FOUNDED), group(4, 1, 1)]);
   expect(seen.group).toMatchObject({ revision: 4, foundedMs: 5 });
 });
 

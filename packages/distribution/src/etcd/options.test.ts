@@ -16,6 +16,8 @@ it.each<[object, string]>([
   [{ id: '' }, 'id has 0 characters, must have 1 to 128'],
   [{ founders: ['a', ''] }, 'a founder has 0 characters, must have 1 to 128'],
   [{ founders: 'ab' }, 'founders is ab, must be a list of ids'],
+  [{ endpoints: 'http://x' }, 'endpoints must be a list'],
+  [{ retryMs: '8' }, 'retryMs is "8", must be an integer'],
   [{ endpoints: [] }, 'endpoints.length is 0, must be an integer 1 to 64'],
   [{ endpoints: ['127.0.0.1:2379'] }, 'endpoint 127.0.0.1:2379 is none: write http://HOST:PORT'],
   [{ endpoints: ['https://root:hun/ter@x'] }, 'endpoint https://…@x is none'],

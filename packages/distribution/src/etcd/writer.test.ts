@@ -2,7 +2,7 @@ import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { virtualTime } from '@ganglion/runtime/testing';
 import { expect, it } from 'vitest';
 import { Calls } from './calls.js';
-import { INVALID_ARGUMENT, NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
+import { NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
 import type { Answer, Caller } from './gateway.js';
 import { GROUP } from './group-keys.js';
 import { GroupView } from './group-view.js';
@@ -120,20 +120,46 @@ it('WRITER-2: a claim of an earlier attempt waits, or nobody would give it up', 
   expect([settled, calls.next(99)]).toMatchObject([[UNKNOWN], [{ ticket: 1 }]]);
 });
 
-it('WRITER-1: only a single call fails for its size, and later ones go together', async () => {
-  const large = refused(INVALID_ARGUMENT);
+it('WRITER-2: so does a change of members, whose result counts those before it', async () => {
+  const { settled, propose, tick, calls } = member([lost, refused(7)]);
+  calls.add({ kind: 'change', change: { add: 'b' } }, (result) => settled.push(result));
+  await propose();
+  await tick();
+  expect([settled, calls.size]).toMatchObject([[UNKNOWN], 1]);
+});
+
+it('CONSENSUS-1: what etcd may have done without space is in doubt at a refusal', async () => {
+  const { settled, propose, tick } = member([refused(RESOURCE_EXHAUSTED), groupAt(31), refused(7)]);
+  await propose();
+  await tick();
+  expect(settled).toMatchObject([UNKNOWN]);
+});
+
+it.for([
+  [3, 'request is too large'],
+  [3, 'too many operations in txn request'],
+  [8, 'grpc: received message larger than max (9 vs. 8)'],
+] as const)('WRITER-1: one call fails by %i %s, and batches grow again', async ([code, reason]) => {
+  const large = { kind: 'refused', code, reason } as const;
   const { sizes, see, settled, propose, tick, calls } = member([large, large, large, done]);
   const add = (): void => calls.add({ kind: 'command', data: Buffer.from('x') }, () => undefined);
   calls.add({ kind: 'command', data: Buffer.from('large') }, (result) => settled.push(result));
   add();
   await propose();
   await tick();
-  calls.done(3);
+  add();
+  add();
+  calls.done(2);
   see(31);
   await tick();
-  add();
+  expect([sizes, settled]).toMatchObject([[3, 2, 1, 1, 2], [{ code: REFUSED.code }]]);
+});
+
+it('WRITER-1: another refusal ends all its calls at once', async () => {
+  const { settled, propose, calls } = member([refused(3)]);
+  calls.add({ kind: 'command', data: Buffer.from('x') }, (result) => settled.push(result));
   await propose();
-  expect([sizes, settled]).toMatchObject([[3, 2, 1, 1, 2], [REFUSED, expect.any(Number)]]);
+  expect(settled).toMatchObject([REFUSED, REFUSED]);
 });
 
 it('tells a release of a refusal also while an earlier attempt is in doubt', async () => {

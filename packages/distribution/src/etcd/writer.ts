@@ -4,6 +4,7 @@
  * but the same calls from the first on, more or fewer of them, with the same results.
  *
  * WRITER-1: what etcd finds too large is sent in halves, so that only a single call fails by that.
+ *   Each transaction that it takes makes room for one call more.
  * WRITER-2: a refusal ends the commands of a lost attempt too, as unknown: it may never be decided,
  *   and all later calls would wait behind them.
  */
@@ -11,7 +12,7 @@ import type { Clock } from '@ganglion/runtime/contract';
 import { inDoubt } from '../in-doubt.js';
 import { BATCH_MAX, bytesOf } from './calls.js';
 import type { Call, Calls } from './calls.js';
-import { INVALID_ARGUMENT, NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
+import { NOT_FOUND, RESOURCE_EXHAUSTED } from './gateway.js';
 import type { Answer, Caller } from './gateway.js';
 import { base64, keyOf, turnKey } from './group-keys.js';
 import { groupRevision, refusal } from './group-revision.js';
@@ -21,6 +22,9 @@ import { transactionOf } from './transaction.js';
 import type { Transaction } from './transaction.js';
 import { Turns } from './turns.js';
 import { Uploads } from './uploads.js';
+
+/** In etcd's words or in gRPC's: the codes are those of other refusals too. */
+const TOO_LARGE = /request is too large|too many operations|message larger than max/;
 
 export interface GroupWriterOptions {
   readonly id: string;
@@ -52,7 +56,7 @@ export class GroupWriter {
   #doubted = 0;
   /** No call after this ticket is in an attempt that may take effect. */
   #sent = 0;
-  /** Of a transaction, until none waits (WRITER-1). */
+  /** Of a transaction (WRITER-1). */
   #callsMax = BATCH_MAX;
 
   constructor(options: GroupWriterOptions) {
@@ -79,7 +83,6 @@ export class GroupWriter {
     const { grant, boot } = session;
     if (this.#isBusy || this.#isResting || revision === this.#answered) return;
     if (grant === undefined || boot === undefined || !view.member(id).isMember) return;
-    if (calls.size === 0) this.#callsMax = BATCH_MAX;
     const batch = calls.next(this.#uploads.bytesMax, this.#callsMax);
     if (batch.length === 0) return;
     const step = this.#turns.next();
@@ -123,23 +126,24 @@ export class GroupWriter {
     this.#sent = Math.max(sentBefore, batch.at(-1)?.ticket ?? 0);
     this.#isBusy = true;
     const answer = await this.#attempt(transaction, bytesOf(batch));
+    const isTooLarge = answer.kind === 'refused' && TOO_LARGE.test(answer.reason);
     const isRefused = answer.kind === 'refused'
-      && (answer.code !== RESOURCE_EXHAUSTED || await this.#isAt(revision));
+      && (answer.code !== RESOURCE_EXHAUSTED || isTooLarge || await this.#isAt(revision));
     this.#isBusy = false;
     if (isRefused) this.#sent = sentBefore;
     if (answer.kind === 'done') {
       this.#answered = revision;
-    } else if (answer.kind === 'lost') {
+      this.#callsMax = Math.min(this.#callsMax + 1, BATCH_MAX);
+    } else if (!isRefused) {
       this.#doubted = revision;
       this.#isResting = true;
     } else if (answer.code === NOT_FOUND) {
       session.lose(grant);
-    } else if (answer.code === INVALID_ARGUMENT && batch.length > 1) {
+    } else if (isTooLarge && batch.length > 1) {
       this.#callsMax = Math.ceil(batch.length / 2);
     } else {
       this.#isResting = true;
-      const doubted = this.#doubted === revision ? sentBefore : 0;
-      if (isRefused) this.#refuse(batch, doubted, answer.reason);
+      this.#refuse(batch, this.#doubted === revision ? sentBefore : 0, answer.reason);
     }
     this.write();
   }

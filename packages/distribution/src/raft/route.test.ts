@@ -136,11 +136,11 @@ it.for([
     { status, fetch: (from) => void asked.push(from), read: () => undefined },
     { send: () => undefined, isConnected: () => isConnected },
   );
-  for (let ticks = 0; ticks <= 20; ticks += 1) {
+  for (let ticks = 0; ticks <= 21; ticks += 1) {
     route.fetch(['a', 'b'], true, ticks);
     const answer = { from: asked[ticks], to: 'own', term: 1, leader: 'a', committed: 0 };
     route.hear({ kind: 'fetched', ...answer, snapshot: undefined, entries: [] }, undefined);
     route.tick(true);
   }
-  expect([asked.length, new Set(asked).size]).toEqual([21, sources]);
+  expect([asked.length, new Set(asked).size]).toEqual([22, sources]);
 });

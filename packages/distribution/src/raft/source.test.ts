@@ -120,11 +120,11 @@ it('waits while the question is behind other bytes for who was asked, and for no
 });
 
 it.each([
-  [20, false, [4, 8]], [19, false, []], [20, true, []],
+  [25, false, [5, 10]], [24, false, []], [25, true, []],
 ])('SOURCE-4: a call of %i ticks, with more to come: %s', (awaitedTicks, hasMore, changes) => {
   const { source, pass } = sourceOf(['a', 'b']);
   const asked = [source.next(MEMBERS, true, awaitedTicks)];
-  for (let answers = 0; answers < 8; answers += 1) {
+  for (let answers = 0; answers < 10; answers += 1) {
     pass(5);
     source.answered(asked.at(-1) ?? '', true, hasMore);
     asked.push(source.next(MEMBERS, true, awaitedTicks));

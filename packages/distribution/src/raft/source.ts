@@ -27,7 +27,7 @@ export interface SourceParts {
  * SOURCE-3: bytes that turn out to be another message count for nothing. A steady flow of those
  *   would keep a lost question from being repeated.
  * SOURCE-4: who has sent all it has, and not what a call has awaited for long, may lag itself, as
- *   behind a narrow line. Another is asked then.
+ *   behind a narrow line. Another is asked then, which may be a worse one.
  */
 export class Source {
   readonly #parts: SourceParts;
@@ -74,7 +74,9 @@ export class Source {
     const isInDoubt = this.#unled > 0 && this.#unled % UNLED_MAX === 0;
     const choice = knownMembers.length > 0 && !isInDoubt ? knownMembers : known;
     if (choice.length === 0) return undefined;
-    const lags = !this.#hasMore && Math.min(awaitedTicks, this.#keptTicks) >= LAG_TICKS;
+    // As of the question: the answer's own time may be that of this node's line.
+    const lagTicks = Math.min(awaitedTicks, this.#keptTicks) - this.#ticks;
+    const lags = !this.#hasMore && lagTicks >= LAG_TICKS;
     const isUseful = this.#isAnswered && !lags;
     const isKept = isUseful && this.#asked !== undefined && choice.includes(this.#asked);
     if (!isKept) {

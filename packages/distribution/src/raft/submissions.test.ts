@@ -132,3 +132,18 @@ it.each([[10, 40], [50, 40], [100, 20]])('with ticks of %i ms a renewal goes aga
   });
   expect(passed.indexOf(1)).toBe(ticks - 1);
 });
+
+it('SOURCE-4: tells in ticks how long the oldest waits that has not taken effect', () => {
+  const { clock, advance } = virtualTime();
+  const submissions = new Submissions({ ...OPTIONS, clock, commandBytesMax: 9, pendingMax: 9 });
+  submissions.begin({ node: 'a', boot: 1 });
+  for (const ms of [500, 100]) {
+    submissions.add({ kind: 'renew' }, { resolve: () => 0, reject: () => 0 });
+    advance(ms);
+  }
+  const ticks = [0, 1, 2].map((ticket) => {
+    submissions.done(ticket);
+    return submissions.awaitedTicks;
+  });
+  expect(ticks).toEqual([12, 2, 0]);
+});

@@ -43,6 +43,7 @@ describe('localNode', () => {
     [{ id: '' }, 'id has 0 characters, must have 1 to 128'],
     [{ address: 'a'.repeat(257) }, 'address has 257 characters, must have 1 to 256'],
     [{ gpus: TOO_MANY }, 'gpus is 65, must be an integer 0 to 64'],
+    [{ probe: undefined }, 'local node needs probe among its options'],
     [{ name: 'a' }, 'local node: unknown option name'],
   ])('DISTRIBUTION_OPTION_INVALID: %j', (changes, message) => {
     expect(() => localNode(options(changes))).toThrow(message);

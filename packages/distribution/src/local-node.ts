@@ -3,7 +3,7 @@ import type { Clock } from '@ganglion/runtime/contract';
 
 import { MAX_GPUS_PER_NODE } from './contract.js';
 import type { ClusterNode, GpuInfo, LoadProbe } from './contract.js';
-import { refuseUnknownKeys, requireInteger, requireText } from './options.js';
+import { refuseUnknownKeys, requireGiven, requireInteger, requireText } from './options.js';
 
 /** What this machine says of itself. */
 export interface LocalNodeOptions {
@@ -27,6 +27,7 @@ const KEYS = Object.freeze(['id', 'address', 'gpus', 'clock', 'probe']);
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function localNode(options: LocalNodeOptions): LocalNode {
   refuseUnknownKeys('local node', options, KEYS);
+  requireGiven('local node', options, ['gpus', 'clock', 'probe']);
   const { id, address, clock, probe } = options;
   requireText('id', id, 128);
   requireText('address', address, 256);

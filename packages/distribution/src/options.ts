@@ -39,7 +39,8 @@ export function withDefaults<D extends object, O extends object>(defaults: D, gi
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID unless it is an integer of the range. */
 export function requireInteger(name: string, value: number, range: IntegerRange): void {
   if (!Number.isInteger(value) || value < range.min || value > range.max) {
-    throw invalid(`${name} is ${value}, must be an integer ${range.min} to ${range.max}`);
+    const shown = typeof value === 'string' ? JSON.stringify(value) : value;
+    throw invalid(`${name} is ${shown}, must be an integer ${range.min} to ${range.max}`);
   }
 }
 

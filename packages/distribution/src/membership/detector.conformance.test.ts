@@ -35,9 +35,11 @@ it.each<[string, () => FailureDetector]>([
 });
 
 it('a cluster suspects whom the detector that it was given finds silent', async () => {
-  const timings = { ...swimPresets.local, detector: () => deadline(500) };
+  let patienceMs = 3_000;
+  const timings = { ...swimPresets.local, detector: () => deadline(patienceMs) };
   const machines = new ClusterMachines();
   await machines.pass(machines.join('a', { bootstrap: true, timings }));
+  patienceMs = 500; // with which the start would have been refused
   await machines.pass(machines.join('b'));
   await machines.time.run(3_000);
   expect(machines.events).toContainEqual(

@@ -1,7 +1,10 @@
 import type { Random } from '@ganglion/runtime/contract';
 
 import type { FailureDetector } from '../contract.js';
-import { refuseUnknownKeys, requireInteger, requireText } from '../options.js';
+import { DistributionError } from '../errors.js';
+import {
+  refuseUnknownKeys, requireGiven, requireInteger, requireText, withDefaults,
+} from '../options.js';
 import { INCARNATIONS_PER_START, INCARNATION_MAX } from './messages.js';
 import { phiAccrual, phiAccrualDefaults, resolvePhiAccrualOptions } from './phi-accrual.js';
 import type { PhiAccrualOptions, ResolvedPhiAccrualOptions } from './phi-accrual.js';
@@ -31,9 +34,11 @@ export interface SwimTimings {
   readonly exchangeIntervalMs: number;
   /** Heartbeats of the watched members (CLUSTER-C4). */
   readonly heartbeatIntervalMs: number;
+  /** Its `firstIntervalMs` is raised to `heartbeatIntervalMs`. */
   readonly phi: PhiAccrualOptions;
   /**
-   * Makes a detector for each member that is watched, and a new one after each silence.
+   * Makes a detector for each member that is watched, and a new one after each silence. One is made
+   * on trial, and refused if it takes the time between two heartbeats for a silence.
    * @default `phiAccrual(phi)`
    */
   readonly detector?: () => FailureDetector;
@@ -172,8 +177,8 @@ const COUNT = Object.freeze({ min: 1, max: 2 ** 20 });
 /** @throws DistributionError DISTRIBUTION_OPTION_INVALID */
 export function resolveSwimOptions(options: SwimOptions): ResolvedSwimOptions {
   refuseUnknownKeys('swim', options, KEYS);
-  const phi = resolvePhiAccrualOptions(options.phi ?? lan.phi);
-  const resolved = { ...lan, ...limits, detector: () => phiAccrual(phi), ...options, phi };
+  requireGiven('swim', options, ['random']);
+  const resolved = withDefaults({ ...lan, ...limits }, options);
   requireText('id', resolved.id, 128);
   requireText('address', resolved.address, 256);
   const startMax = Math.floor(INCARNATION_MAX / INCARNATIONS_PER_START);
@@ -185,5 +190,18 @@ export function resolveSwimOptions(options: SwimOptions): ResolvedSwimOptions {
   for (const name of DURATIONS) requireInteger(name, resolved[name], DURATION);
   for (const name of FACTORS) requireInteger(name, resolved[name], FACTOR);
   for (const name of COUNTS) requireInteger(name, resolved[name], COUNT);
-  return resolved;
+  const given = resolvePhiAccrualOptions(resolved.phi);
+  const firstIntervalMs = Math.max(given.firstIntervalMs, resolved.heartbeatIntervalMs);
+  const phi = { ...given, firstIntervalMs };
+  const { detector = () => phiAccrual(phi) } = resolved;
+  requirePatience(detector(), resolved.heartbeatIntervalMs);
+  return { ...resolved, phi, detector };
+}
+
+/** Without it, members that are well would be suspected after each of their heartbeats. */
+function requirePatience(detector: FailureDetector, intervalMs: number): void {
+  detector.heartbeat(0);
+  if (!detector.silent(intervalMs)) return;
+  throw new DistributionError('DISTRIBUTION_OPTION_INVALID',
+    `heartbeatIntervalMs is ${intervalMs}, which the detector takes for a silence`);
 }

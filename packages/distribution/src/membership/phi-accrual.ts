@@ -2,6 +2,7 @@
  * The phi accrual failure detector (Hayashibara et al., 2004) with the logistic approximation of
  * the normal distribution. It owns the intervals between the heartbeats of one node, and no clock.
  */
+import assert from 'node:assert/strict';
 import type { FailureDetector } from '../contract.js';
 import { refuseUnknownKeys, requireInteger, withDefaults } from '../options.js';
 
@@ -28,7 +29,8 @@ export interface PhiAccrualOptions {
    */
   readonly pauseMs?: number;
   /**
-   * The interval to expect before there are two heartbeats.
+   * The interval to expect before there are two heartbeats. Intervals that exceed it by more than
+   * `pauseMs` may count as silence, and are then never learnt.
    * @default 1000
    */
   readonly firstIntervalMs?: number;
@@ -88,6 +90,7 @@ class Detector implements PhiAccrual {
   }
 
   heartbeat(nowMs: number): void {
+    assert(Number.isFinite(nowMs), 'the time is given, in milliseconds');
     const silent = this.silent(nowMs);
     const lastMs = this.#lastMs;
     this.#lastMs = nowMs;

@@ -2,8 +2,9 @@ import { seededRandom } from '@ganglion/runtime';
 import { describe, expect, it } from 'vitest';
 
 import type { MemberFact, SwimBody, SwimMessage } from './messages.js';
-import { swimPresets } from './options.js';
+import { resolveSwimOptions, swimPresets } from './options.js';
 import type { SwimOptions } from './options.js';
+import { phiAccrual } from './phi-accrual.js';
 import { swimNode } from './swim-node.js';
 import type { SwimNode } from './swim-node.js';
 
@@ -384,4 +385,25 @@ it('Lifeguard: a suspicion is news again with each new accuser', () => {
     return receive(node, ping).messages[0].message.updates.map((update) => update.by);
   });
   expect(passedOn).toEqual([['d'], [], ['e']]);
+});
+
+describe('a detector', () => {
+  const slow = { id: 'a', address: 'a:1', start: 1, heartbeatIntervalMs: 6_000 };
+
+  it('expects heartbeats as seldom as they come', () => {
+    const options = { ...slow, goneMs: undefined as never, random: seededRandom(1) };
+    const detector = resolveSwimOptions(options).detector();
+    detector.heartbeat(0);
+    expect([detector.silent(6_000), detector.silent(20_000)]).toEqual([false, true]);
+  });
+
+  it('is refused if it does not', () => {
+    expect(() => nodeOf({ ...slow, detector: phiAccrual }))
+      .toThrow('heartbeatIntervalMs is 6000, which the detector takes for a silence');
+  });
+
+  it('is given no time that is none, after which it would never find a silence', () => {
+    expect(() => nodeOf().remove('b', undefined as never)).toThrow('the time is given');
+    expect(() => phiAccrual().heartbeat(Number.NaN)).toThrow('the time is given');
+  });
 });

@@ -174,6 +174,7 @@ class Swim implements SwimNode {
 
   /** The time that all parts go by. */
   #advance(clockMs: number): number {
+    assert(Number.isFinite(clockMs), 'the time is given, in milliseconds');
     this.#pausedMs = this.#pausedUntil(clockMs);
     this.#calledMs = clockMs;
     return clockMs - this.#pausedMs;

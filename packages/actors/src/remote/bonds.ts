@@ -138,6 +138,8 @@ export class Bonds {
     const { relations, mail } = thread;
     for (const { other, reason, incarnation } of exits) {
       const wasKnown = this.#known.get(standIn)?.delete(idKey(other.low, other.high)) === true;
+      // It ended while the link was made (RELATIONS-4). Its watch has the reason.
+      if (wasKnown && reason === 'noActor' && incarnation === 0) continue;
       const kind = wasKnown ? FrameKind.unlink : FrameKind.link;
       const exit = exitEvent(standIn.peer.reasonFor(reason), true, incarnation);
       this.#tell(kind, standIn, other, exit);

@@ -284,8 +284,8 @@ test.for(['left', 'removed'])('DRAIN-3: who is out (%s) waits for nothing', asyn
   expect(closes).toEqual([1]);
 });
 
-/** Half a second into a stop with an exit signal for a spawn that is not answered. */
-async function stopping(state: 'alive' | 'suspect') {
+/** Half a second into a stop or a leave, with an exit signal for a spawn that is not answered. */
+async function stopping(state: 'alive' | 'suspect', how: 'stop' | 'leave' = 'stop') {
   const made = scene();
   const { system, link, control, pass } = made;
   const total = system.spawnOn('far', Total);
@@ -293,7 +293,7 @@ async function stopping(state: 'alive' | 'suspect') {
   system.exit(total, 'shutdown');
   link.handler?.changed({ id: 'far', number: FAR, state });
   link.handler?.changed({ id: 'third', number: 9, state: 'alive' });
-  control.stop();
+  void control[how]();
   await pass(500);
   return made;
 }
@@ -306,8 +306,9 @@ test('SHUTDOWN-3: an exit signal waits for the answer to its spawn', async () =>
   expect([closes, link.last(FrameKind.signal)]).toMatchObject([[0], far(7)]);
 });
 
-test('DRAIN-2: but not for that of a suspect node', async () => {
+test('DRAIN-2: for that of a suspect node only in a leave', async () => {
   expect((await stopping('suspect')).closes).toEqual([0]);
+  expect((await stopping('suspect', 'leave')).closes).toEqual([]);
 });
 
 test.for([

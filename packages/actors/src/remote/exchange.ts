@@ -83,6 +83,8 @@ export class Exchange {
   readonly #losses: Losses;
   readonly #stalls: Stalls;
   readonly #waitingAsks: WaitingAsks;
+  /** Stand-ins that other nodes watch: an end that repeats the last exit is no news for those. */
+  readonly #ended: IdWords[] = [];
 
   constructor(parts: ExchangeParts) {
     const { thread, seat, blocks } = parts;
@@ -200,6 +202,7 @@ export class Exchange {
     this.#reception.step();
     const { answers } = this.#incoming;
     answers.step(this.#ready);
+    for (let id = this.#ended.pop(); id !== undefined; id = this.#ended.pop()) this.released(id);
     this.#stalls.retry(this.#incoming);
     const shipping = { ship: () => this.#ship(), hasMail: () => mail.notices.hasReady };
     if (!answers.isBehind) shipCorked(shipping, this.#parts.poller);
@@ -224,11 +227,11 @@ export class Exchange {
     const { isLooped } = this.#peers;
     if (isLooped || this.#looks.isDue || this.#thread.mail.runQueue.size > 0) return true;
     if (this.#ready.waits || this.#losses.waits || this.#reception.isBusy) return true;
-    if (this.#incoming.answers.isBehind) return true;
+    if (this.#incoming.answers.isBehind || this.#ended.length > 0) return true;
     return (this.#incoming.waits && this.#stalls.isShort) || this.#outgoing.held.isDue;
   }
 
-  /** A supervisor here starts an actor no more. */
+  /** A supervisor starts an actor no more. */
   released(id: IdWords): void {
     if (this.#watches.has(id)) this.#incoming.answers.sendAll(this.#ready);
     this.#watches.released(id);
@@ -345,6 +348,7 @@ export class Exchange {
     this.#handOns.ended(standIn, exit);
     this.#ready.forget(standIn.index);
     this.#standIns.ended(standIn, exit);
+    if (this.#watches.has(standIn)) this.#ended.push(standIn);
   }
 
   #found(standIn: StandIn, actor: IdWords): void {

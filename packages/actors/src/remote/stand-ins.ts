@@ -137,7 +137,8 @@ export class StandIns {
     Atomics.store(words, block + word.phase, Phase.running);
     mail.reschedule(standIn.index, block);
     if (standIn.exits === 0) return;
-    standIn.peer.send(FrameKind.signal, { ...standIn.actor, detail: standIn.exits });
+    // By its next look, which tells its links first and comes before its mail (OUTGOING-3).
+    mail.notices.signal(standIn.low, standIn.high, standIn.exits);
     standIn.exits = 0;
   }
 

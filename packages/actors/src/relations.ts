@@ -64,6 +64,8 @@ export interface News extends ExitRecord {
   readonly exits: number;
   /** The monitor has later exits, and is among the news again. */
   readonly hasMore: boolean;
+  /** The other had ended before the relation was made, so its reason is not known. */
+  readonly isGone: boolean;
 }
 
 interface NextExit extends Pick<News, 'hasMore'> {
@@ -285,7 +287,7 @@ export class Relations {
     }
     if (count === 0) return undefined;
     const { reason, incarnation, hasRun } = readExit(exit);
-    return { isLink, monitor, other, exits: count, hasMore, reason, incarnation, hasRun };
+    return { isLink, monitor, other, exits: count, hasMore, isGone, reason, incarnation, hasRun };
   }
 
   #nextExit(node: number, isLink: boolean): NextExit {

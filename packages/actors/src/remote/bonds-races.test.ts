@@ -12,8 +12,8 @@ const Other = { other: ref() };
 
 export const Mortal = actor(import.meta.url, 'Mortal', {
   state: {},
-  messages: { stop: {} },
-  receive: { stop: (self) => self.stop() },
+  messages: { stop: {}, link: Other },
+  receive: { stop: (self) => self.stop(), link: (self, { other }) => self.link(other) },
 });
 
 /** Outlives its links, and keeps the reasons. */
@@ -53,13 +53,18 @@ function beforeLink({ main }: SteppedSystem, run: () => void): void {
   });
 }
 
-test('BOND-2: an actor that ends while its node makes the link is heard truly', async () => {
+test.for([
+  'ends', 'links back and ends',
+])('BOND-2: an actor that %s while its node makes the link is heard truly', async (what) => {
   const { nodes, a, b, hearer } = cluster();
   const mortal = b.spawn(0, Mortal);
   b.main.names.register('x', mortal);
   const other = a.actorOn('b', 'x', Mortal);
+  a.main.names.register('x', hearer);
+  const back = b.actorOn('a', 'x', Hearer);
   await nodes.settle();
   beforeLink(b, () => {
+    if (what !== 'ends') mortal.tell.link({ other: back });
     mortal.tell.stop();
     b.step(0);
   });

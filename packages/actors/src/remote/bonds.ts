@@ -136,10 +136,10 @@ export class Bonds {
   #tellExits(standIn: StandIn, exits: readonly News[]): void {
     const { thread } = this.#parts;
     const { relations, mail } = thread;
-    for (const { other, reason, incarnation } of exits) {
+    for (const { other, reason, incarnation, isGone } of exits) {
       const wasKnown = this.#known.get(standIn)?.delete(idKey(other.low, other.high)) === true;
-      // It ended while the link was made (RELATIONS-4). Its watch has the reason.
-      if (wasKnown && reason === 'noActor' && incarnation === 0) continue;
+      // It ended while this thread made the link (RELATIONS-4). Its watch has the reason.
+      if (isGone) continue;
       const kind = wasKnown ? FrameKind.unlink : FrameKind.link;
       const exit = exitEvent(standIn.peer.reasonFor(reason), true, incarnation);
       this.#tell(kind, standIn, other, exit);

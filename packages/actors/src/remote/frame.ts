@@ -81,7 +81,10 @@ export const FrameKind = Object.freeze({
   stragglers: 31,
   /** The sender has that shard's lease now, in the epoch, and asks who they are. */
   successor: 32,
-  /** Who has the name in the payload, in the epoch, is about to move and wants no more mail. */
+  /**
+   * Who has the name in the payload, in the epoch, is about to move and wants no more mail. In
+   * epoch 0 it asks only for the answer (HANDOVER-4).
+   */
   moving: 33,
   /** Answers `moving`: none follows. */
   kept: 34,

@@ -8,10 +8,13 @@
  *   that time, so the limits are short; what is left then goes back to its senders.
  * HANDOVER-3: the child that ended first is away until the last has. So the waits of a tree have
  *   the time of one together: the limits of each shrink with what is left of that.
+ * HANDOVER-4: a tree that ends by itself gives its lease back when the other nodes have heard of
+ *   that. Who heard of the next holder first would take this node for lost.
  */
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
-import { decodeUtf8 } from '../utf8.js';
+import { decodeUtf8, encodeUtf8 } from '../utf8.js';
+import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import type { Peer } from './peer.js';
 import { until } from './until.js';
@@ -70,6 +73,16 @@ export class Handovers {
   /** For an actor that is down, and stays so on this node. */
   abandon(name: string): void {
     this.#whereabouts.tellMoving(name);
+  }
+
+  /**
+   * Resolves when those who follow some names have what was sent to them so far (HANDOVER-4).
+   * @param key of the tree
+   */
+  async flush(key: string, names: readonly string[]): Promise<void> {
+    const others = new Set(names.flatMap((name) => this.#whereabouts.othersFollowing(name)));
+    for (const peer of others) peer.send(FrameKind.moving, { payload: encodeUtf8(key) });
+    if (others.size > 0) await this.#hear(key, others, 1);
   }
 
   /** A node keeps its mail for a name. */

@@ -53,7 +53,7 @@ export class ShardActors {
   open(user: Peer, key: string, epoch: number): IdWords | undefined {
     const { thread, place, watch } = this.#parts;
     const known = this.#byKey.get(key);
-    if (known !== undefined && thread.isAlive(known.low, known.high)) {
+    if (known !== undefined && this.#watchLiving(known, user)) {
       const isEnding = thread.words[thread.blockOf(known.low) + phase] === Phase.terminating;
       if (!known.users.includes(user)) known.users = known.users.concat(user);
       return isEnding ? undefined : known;
@@ -112,6 +112,13 @@ export class ShardActors {
   kill(): void {
     const { notices } = this.#parts.thread.mail;
     for (const { low, high } of this.#byKey.values()) notices.signal(low, high, Signal.killed);
+  }
+
+  /** True if it lives once the watch has begun, so that its end has its reason (REQUEST-3). */
+  #watchLiving(own: IdWords, user: Peer): boolean {
+    const { thread, watch } = this.#parts;
+    if (thread.isAlive(own.low, own.high)) watch(own, user);
+    return thread.isAlive(own.low, own.high);
   }
 
   #dismiss(own: IdWords): void {

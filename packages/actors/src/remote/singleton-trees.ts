@@ -103,11 +103,14 @@ export class SingletonTree implements Tenant {
 
   /** See SINGLETON-TREE-2. */
   #ended(tree: SupervisorNode): void {
-    const { thread } = this.#parts;
+    const { thread, handovers } = this.#parts;
     if (this.#tree !== tree) return;
     this.#tree = undefined;
     const delayMs = this.#restarts.delayMs(thread.clock.monotonicMs());
-    this.tenancy.release();
-    thread.timers.after(delayMs, () => void this.tenancy.contend());
+    void handovers.flush(clusterKey('tree', this.#name), keysOf(tree)).then(() => {
+      if (this.#tree !== undefined) return; // the lease was lost meanwhile, and has come again
+      this.tenancy.release();
+      thread.timers.after(delayMs, () => void this.tenancy.contend());
+    });
   }
 }

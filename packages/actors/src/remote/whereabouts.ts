@@ -12,6 +12,8 @@
  *   node is asked whether it still has the name, before anything is made of that.
  * WHEREABOUTS-6: no new reference of another node finds an actor that is being handed over.
  * WHEREABOUTS-7: an exit signal waits for the answer who has the name, but for no actor to get it.
+ * WHEREABOUTS-8: a node that follows a name watches its actor from when it is sent where that is.
+ *   Until its own `watch` has come, a short life would be over, and its reason lost.
  */
 import { idKey } from '../actor-id.js';
 import { Signal } from '../phases.js';
@@ -37,8 +39,8 @@ export interface WhereaboutsParts {
   readonly unbind: (standIn: StandIn, exit: ToldExit) => void;
   /** Every node that is known, this one included. */
   readonly peers: () => readonly Peer[];
-  /** Lets `ended` be called for an actor of this node that no tree has. */
-  readonly watch: (actor: IdWords) => void;
+  /** Has a node told of the exits of an actor here. Without one, `ended` is called for its end. */
+  readonly watch: (actor: IdWords, by?: Peer) => void;
 }
 
 /** An actor of this node, under a name. */
@@ -314,6 +316,7 @@ export class Whereabouts {
       payload: encodeUtf8(name),
       rest,
     });
+    if (this.#followers.get(name)?.has(peer) === true) this.#parts.watch(actor, peer);
   }
 
   #bind(standIn: StandIn, { peer, actor, behaviour }: Location): void {

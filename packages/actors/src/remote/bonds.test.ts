@@ -491,3 +491,21 @@ test('BOND-5: the link of an actor in its first life asks no other stand-in for 
   expect(asked).toBeLessThan(100);
   expect(linksThere()).toBe(40);
 });
+
+test.for([false, true])('WATCH-2: an end after a restart is heard; lost: %s', async (isLost) => {
+  const { nodes, a, b } = cluster({ relations: RELATIONS });
+  const c = nodes.system('c');
+  const tree = await settled(nodes, c.supervise('T', SUPERVISED));
+  await hoarder(nodes);
+  c.main.names.register('x', tree.ref('x'));
+  b.main.names.register('x', b.actorOn('c', 'x', Brief));
+  const [witness, other] = [a.spawn(0, Witness), a.actorOn('b', 'x', Brief)];
+  witness.tell.monitor({ other });
+  await pass(nodes, 300, 50);
+  other.tell.fail();
+  await pass(nodes, 1_000, 50);
+  if (isLost) nodes.change('c', 'gone');
+  else void tree.stop();
+  await pass(nodes, 1_000, 50);
+  expect(await settled(nodes, witness.ask.heard())).toEqual(['down crashed', 'down noActor']);
+});

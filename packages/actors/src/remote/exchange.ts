@@ -93,7 +93,7 @@ export class Exchange {
     this.#looks = new Looks(thread.timers, parts.wake);
     this.#stalls = new Stalls(parts);
     const peers = (this.#peers = new Peers(seat, thread.timers, () => this.#looks.request()));
-    const standIns = (this.#standIns = new StandIns(thread));
+    const standIns = (this.#standIns = new StandIns(thread, (one) => this.#bonds.look(one)));
     const look = (index: number): void => this.#look(index);
     const ready = (this.#ready = new ReadyBlocks(thread, standIns, look));
     const border = (this.#border = this.#makeBorder());

@@ -132,3 +132,19 @@ test('REQUEST-3: a key that stops while a second node finds it is heard truly', 
   await pass(nodes, 1_000, 100);
   expect(await settled(nodes, hearer.ask.heard())).toEqual(['exited normal']);
 });
+
+test('WHEREABOUTS-7: a signal is for the actor that was found, not for the next', async () => {
+  const { nodes, a, b } = cluster();
+  const [first, next] = [b.spawn(0, Mortal), b.spawn(0, Mortal)];
+  await settled(nodes, b.registerInCluster('x', first));
+  a.exit(a.actorInCluster('x', Mortal), 'killed');
+  await a.settle();
+  stepOnly(nodes, 'link a to b'); // b answers; what it sends from now on comes together
+  first.tell.stop();
+  await b.settle();
+  const registered = b.registerInCluster('x', next);
+  for (let ms = 0; ms < 100; ms += 10) await b.settle().then(() => b.time.run(10));
+  await settled(nodes, registered);
+  await nodes.settle();
+  expect(next.alive).toBe(true);
+});

@@ -40,12 +40,15 @@ const CREDITS_KEPT = 4;
 export class StandIns {
   readonly #thread: ActorThread;
   readonly #finalEnd: FinalEnd;
+  readonly #tellLinks: (standIn: StandIn) => void;
   readonly #byIndex = new Map<number, StandIn>();
   /** While its mail is refused at its end. */
   #ending: StandIn | undefined;
 
-  constructor(thread: ActorThread) {
+  /** @param tellLinks before the exit signals that have waited for an actor (OUTGOING-3) */
+  constructor(thread: ActorThread, tellLinks: (standIn: StandIn) => void) {
     this.#thread = thread;
+    this.#tellLinks = tellLinks;
     this.#finalEnd = createFinalEnd(thread);
     thread.letters.describeStandIn = (low) => {
       const standIn = this.#ending?.low === low ? this.#ending : this.at(indexOfId(low));
@@ -137,8 +140,9 @@ export class StandIns {
     Atomics.store(words, block + word.phase, Phase.running);
     mail.reschedule(standIn.index, block);
     if (standIn.exits === 0) return;
-    // By its next look, which tells its links first and comes before its mail (OUTGOING-3).
-    mail.notices.signal(standIn.low, standIn.high, standIn.exits);
+    // Now: by its next look the stand-in of a name or a key may have another actor.
+    this.#tellLinks(standIn);
+    this.signal(standIn, standIn.exits);
     standIn.exits = 0;
   }
 

@@ -38,6 +38,8 @@ export interface DeputyBlocks {
 interface Watched {
   readonly id: IdWords;
   readonly peers: Set<Peer>;
+  /** Those of them without a monitor: `last` may not be the last for them (WATCH-2). */
+  unrecorded: Set<Peer> | undefined;
   last: ExitRecord;
 }
 
@@ -77,7 +79,8 @@ export class Watches {
   /** A node has a stand-in for an actor. */
   begin(peer: Peer, own: IdWords): void {
     const key = idKey(own.low, own.high);
-    const watched = this.#watched.get(key) ?? { id: own, peers: new Set(), last: NO_ACTOR };
+    const watched = this.#watched.get(key) ??
+      { id: own, peers: new Set(), unrecorded: undefined, last: NO_ACTOR };
     if (watched.peers.has(peer)) return;
     watched.peers.add(peer);
     this.#watched.set(key, watched);
@@ -106,7 +109,8 @@ export class Watches {
     const watched = this.#watched.get(idKey(own.low, own.high));
     if (watched === undefined) return;
     for (const peer of watched.peers) this.#tellNews(peer);
-    for (const peer of watched.peers) this.#tellEnd(peer, own, watched.last);
+    for (const peer of watched.peers)
+      this.#tellEnd(peer, own, watched.unrecorded?.has(peer) === true ? NO_ACTOR : watched.last);
   }
 
   /** A node is gone. */
@@ -160,6 +164,7 @@ export class Watches {
   }
 
   #wait(watch: Unrecorded): void {
+    (watch.watched.unrecorded ??= new Set()).add(watch.peer);
     if (this.#unrecorded.push(watch) === 1) this.#retryLater();
   }
 
@@ -176,6 +181,7 @@ export class Watches {
     for (const watch of retried) {
       const { peer, watched } = watch;
       const { id, peers } = watched;
+      watched.unrecorded?.delete(peer);
       if (!peers.has(peer) || peer.state === 'gone') continue;
       // A start hides the exit before it just before it completes, and may begin while this looks.
       const before = this.#lastExited(id);

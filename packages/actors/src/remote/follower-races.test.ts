@@ -1,6 +1,7 @@
 /** What monitors and links hear of singletons and keys while one link is slow. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
+import type { ActorRef } from '../contract/ref.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { ref, reply, value } from '../kinds.js';
 import { child, supervisor } from '../supervisor-spec.js';
@@ -16,6 +17,13 @@ export const Mortal = actor(import.meta.url, 'Mortal', {
   receive: { stop: (self) => self.stop() },
 });
 
+export const Parting = actor(import.meta.url, 'Parting', {
+  init: (): ActorRef[] => [],
+  messages: { know: Other },
+  receive: { know: (self, { other }) => void self.state.push(other) },
+  terminate: (self) => self.state.forEach((other) => self.unlink(other)),
+});
+
 export const Keyed = actor(import.meta.url, 'Keyed', {
   init: (_self, _key: string) => undefined,
   messages: { stop: {}, ping: {} },
@@ -24,10 +32,11 @@ export const Keyed = actor(import.meta.url, 'Keyed', {
 
 export const Hearer = actor(import.meta.url, 'Hearer', {
   init: (): string[] => [],
-  messages: { monitor: Other, link: Other, heard: reply(value<string[]>()) },
+  messages: { monitor: Other, link: Other, unlink: Other, heard: reply(value<string[]>()) },
   receive: {
     monitor: (self, { other }) => void self.monitor(other),
     link: (self, { other }) => self.link(other),
+    unlink: (self, { other }) => void self.unlink(other),
     heard: (self, message) => message.reply(self.state),
   },
   down: (self, { reason }) => void self.state.push(reason),
@@ -35,7 +44,7 @@ export const Hearer = actor(import.meta.url, 'Hearer', {
 });
 
 function cluster() {
-  const behaviours = [Mortal, Hearer, Keyed];
+  const behaviours = [Mortal, Hearer, Keyed, Parting];
   const nodes = steppedCluster(['a', 'b', 'c'], { behaviours, workers: 1 });
   const [a, b, c] = [nodes.system('a'), nodes.system('b'), nodes.system('c')];
   return { nodes, a, b, c, hearer: a.spawn(0, Hearer) };
@@ -67,46 +76,60 @@ test('WHEREABOUTS-8: a singleton that ends twice on its node is heard truly', as
   expect(await settled(nodes, hearer.ask.heard())).toEqual(['normal', 'normal']);
 });
 
-async function treeOnB(maxRestarts: number) {
+/** Next in line is c, and an actor on a is linked to the child x. */
+async function treeOnB(spec: ReturnType<typeof supervisor>) {
   const scene = cluster();
   const { nodes, a, b, c, hearer } = scene;
-  const spec = supervisor({ maxRestarts, children: [child('x', Mortal)] });
   const own = b.singleton('T', spec).ref('x');
   await nodes.settle();
   c.singleton('T', spec);
   await nodes.settle();
   const other = a.singleton('T', spec).ref('x');
-  hearer.tell.monitor({ other });
-  await nodes.settle();
-  return { ...scene, own, other };
-}
-
-test('HANDOVER-4: a tree that gives up is not heard as a lost node', async () => {
-  const { nodes, own, other, hearer } = await treeOnB(0);
   hearer.tell.link({ other });
   await nodes.settle();
-  own.tell.stop();
-  await without(nodes, 'link b to a');
-  await pass(nodes, 1_000, 100);
-  expect((await settled(nodes, hearer.ask.heard())).toSorted())
-    .toEqual(['exited normal', 'normal']);
+  const heard = async (): Promise<readonly string[]> => {
+    await pass(nodes, 2_000, 100);
+    return settled(nodes, hearer.ask.heard());
+  };
+  return { ...scene, own, other, heard };
+}
+
+const FRAIL = supervisor({ maxRestarts: 0, children: [child('x', Mortal)] });
+const DONE = supervisor({
+  autoShutdown: 'anySignificant',
+  children: [child('x', Mortal, undefined, { restart: 'temporary', significant: true })],
 });
 
-test('STAND-IN-2: a child of a tree that is handed over is heard once', async () => {
-  const { nodes, a, b, hearer } = await treeOnB(3);
-  void b.leave();
-  // Until a has the child's exit, and not its end.
-  for (let round = 0; round < 200; round++) {
-    for (const end of nodes.ends) if (end.hasWork) end.step();
-    await a.time.run(1);
-    const heard = hearer.ask.heard();
-    a.step(0);
-    await a.settle();
-    if ((await heard).length > 0) break;
-  }
+test.for([
+  ['gives up', FRAIL, false], ['is done', DONE, false], ['gives up before a leave', FRAIL, true],
+] as const)('HANDOVER-4: a tree that %s is not heard as a lost node', async ([, spec, leaves]) => {
+  const { nodes, b, own, heard } = await treeOnB(spec);
+  own.as(Mortal).tell.stop();
+  await b.settle();
+  if (leaves) void b.leave();
   await without(nodes, 'link b to a');
-  await pass(nodes, 1_000, 100);
-  expect(await settled(nodes, hearer.ask.heard())).toEqual(['shutdown']);
+  expect(await heard()).toEqual(['exited normal']);
+});
+
+test('READY-3: an unlink in the terminate of a child that is handed over holds', async () => {
+  const spec = supervisor({ children: [child('w', Mortal), child('x', Parting)] });
+  const { nodes, a, b, hearer, other, heard } = await treeOnB(spec);
+  hearer.tell.unlink({ other });
+  b.singleton('A', spec);
+  await nodes.settle();
+  const last = a.singleton('A', spec).ref('x');
+  hearer.tell.link({ other: last });
+  last.tell.know({ other: hearer });
+  await nodes.settle();
+  void b.leave();
+  // The children of both trees end in one step of their worker.
+  const workers = b.ends.filter(({ name }) => name.startsWith('worker'));
+  for (let round = 0; round < 30; round++) {
+    for (const end of nodes.ends) while (!workers.includes(end) && end.hasWork) end.step();
+    await a.time.run(1);
+  }
+  for (const { name } of workers) stepOnly(b, name);
+  expect(await heard()).toEqual([]);
 });
 
 test('REQUEST-3: a key that stops while a second node finds it is heard truly', async () => {

@@ -161,11 +161,7 @@ export class Reception {
         if (own !== undefined) this.#handleOwn(peer, own, frame);
         return;
       case FrameKind.exit:
-        for (const standIn of peer.standInsOf(frame)) {
-          // In a move it is the last, and the next holder may be heard of before the end.
-          if (standIn.isMoving) parts.end(standIn, exitOf(frame));
-          else parts.standIns.exited(standIn, exitOf(frame));
-        }
+        for (const standIn of peer.standInsOf(frame)) parts.standIns.exited(standIn, exitOf(frame));
         return;
       case FrameKind.end:
         for (const standIn of peer.standInsOf(frame)) parts.end(standIn, exitOf(frame));

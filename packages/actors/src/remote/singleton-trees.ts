@@ -46,6 +46,13 @@ function keysOf(node: Node): readonly string[] {
   return [...node.children.values()].flatMap(keysOf);
 }
 
+/** Those of the actors in a plan, of which a tree forgets the temporary ones. */
+function plannedKeys(path: string, { children }: SupervisorPlan): readonly string[] {
+  return children.flatMap(({ id, subject }) => (subject.kind === 'actor'
+    ? clusterKey('child', `${path}/${id}`)
+    : plannedKeys(`${path}/${id}`, subject.plan)));
+}
+
 /** A tree that this node is ready to run. */
 export class SingletonTree implements Tenant {
   readonly tenancy: Tenancy;
@@ -55,6 +62,7 @@ export class SingletonTree implements Tenant {
   readonly #restarts: Restarts;
   #tree: SupervisorNode | undefined;
   #killed: Promise<void> = Promise.resolve();
+  #flushed: Promise<void> = Promise.resolve();
 
   /** @param key by which the cluster knows it */
   constructor(parts: SingletonTreeParts, key: string, name: string, plan: SupervisorPlan) {
@@ -87,6 +95,7 @@ export class SingletonTree implements Tenant {
     });
     this.#tree = undefined;
     tree?.release();
+    await this.#flushed;
   }
 
   async #run(lease: Lease): Promise<void> {
@@ -107,7 +116,8 @@ export class SingletonTree implements Tenant {
     if (this.#tree !== tree) return;
     this.#tree = undefined;
     const delayMs = this.#restarts.delayMs(thread.clock.monotonicMs());
-    void handovers.flush(clusterKey('tree', this.#name), keysOf(tree)).then(() => {
+    const keys = [...plannedKeys(this.#name, this.#plan), ...keysOf(tree)];
+    this.#flushed = handovers.flush(clusterKey('tree', this.#name), keys).then(() => {
       if (this.#tree !== undefined) return; // the lease was lost meanwhile, and has come again
       this.tenancy.release();
       thread.timers.after(delayMs, () => void this.tenancy.contend());

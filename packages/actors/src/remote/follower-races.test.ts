@@ -111,6 +111,24 @@ test.for([
   expect(await heard()).toEqual(['exited normal']);
 });
 
+test('HANDOVER-4: a lease that was lost and has come again meanwhile is kept', async () => {
+  const { nodes, a, b } = cluster();
+  const own = b.singleton('T', FRAIL).ref('x');
+  await nodes.settle();
+  const other = a.singleton('T', FRAIL).ref('x');
+  await nodes.settle();
+  const { node } = own.id;
+  own.tell.stop();
+  await b.settle();
+  // To a, and back.
+  for (let moves = 0; moves < 2; moves++) {
+    nodes.expire('tree/T');
+    await without(nodes, 'link b to a');
+  }
+  await pass(nodes, 2_000, 100);
+  expect([own.id.node, other.id.node]).toEqual([node, node]);
+});
+
 test('READY-3: an unlink in the terminate of a child that is handed over holds', async () => {
   const spec = supervisor({ children: [child('w', Mortal), child('x', Parting)] });
   const { nodes, a, b, hearer, other, heard } = await treeOnB(spec);

@@ -627,7 +627,7 @@ test('LAST-ENDS-1: a stop kills and names an actor whose terminate does not end'
   const system = await start({ workers: 1 });
   await system.spawn(Lingerer).ask.ready();
   await system.stop();
-  expect(events).toMatchObject([{ kind: 'exit', actor: 'Lingerer#1', reason: 'killed' }]);
+  expect(happened()).toMatchObject([{ kind: 'exit', actor: 'Lingerer#1', reason: 'killed' }]);
 });
 
 test('ACTORS-T2: the main thread yields to libuv, though a reply is always there', async () => {

@@ -254,7 +254,8 @@ struct SystemBlock {
   std::int32_t firstBehaviour;
   std::int32_t bulkKiB;
   std::int32_t answerGranules;
-  std::uint8_t reserved[76];
+  std::int32_t lookupStack;
+  std::uint8_t reserved[72];
 };
 static_assert(sizeof(SystemBlock) == 128);
 static_assert(offsetof(SystemBlock, actorsUsed) == 0);
@@ -270,7 +271,8 @@ static_assert(offsetof(SystemBlock, fenceMs) == 36);
 static_assert(offsetof(SystemBlock, firstBehaviour) == 40);
 static_assert(offsetof(SystemBlock, bulkKiB) == 44);
 static_assert(offsetof(SystemBlock, answerGranules) == 48);
-static_assert(offsetof(SystemBlock, reserved) == 52);
+static_assert(offsetof(SystemBlock, lookupStack) == 52);
+static_assert(offsetof(SystemBlock, reserved) == 56);
 
 struct ThreadBlock {
   std::int32_t sleeping;
@@ -282,7 +284,8 @@ struct ThreadBlock {
   std::uint8_t reservedShared[104];
   std::int32_t stealRequest;
   std::int32_t isLookDue;
-  std::uint8_t reservedRequest[120];
+  std::int32_t nextSerial;
+  std::uint8_t reservedRequest[116];
   std::int32_t runnable;
   std::uint8_t reservedRunnable[124];
   std::int32_t turnSequence;
@@ -327,7 +330,8 @@ static_assert(offsetof(ThreadBlock, hintSender) == 20);
 static_assert(offsetof(ThreadBlock, reservedShared) == 24);
 static_assert(offsetof(ThreadBlock, stealRequest) == 128);
 static_assert(offsetof(ThreadBlock, isLookDue) == 132);
-static_assert(offsetof(ThreadBlock, reservedRequest) == 136);
+static_assert(offsetof(ThreadBlock, nextSerial) == 136);
+static_assert(offsetof(ThreadBlock, reservedRequest) == 140);
 static_assert(offsetof(ThreadBlock, runnable) == 256);
 static_assert(offsetof(ThreadBlock, reservedRunnable) == 260);
 static_assert(offsetof(ThreadBlock, turnSequence) == 384);
@@ -463,7 +467,9 @@ struct StandInHeap {
   std::int32_t placeHigh;
   std::int32_t maker;
   std::int32_t keyDigest[4];
-  std::uint8_t reserved[16];
+  std::int32_t nextLookup;
+  std::int32_t serial;
+  std::uint8_t reserved[8];
 };
 static_assert(sizeof(StandInHeap) == 64);
 static_assert(offsetof(StandInHeap, low) == 0);
@@ -474,7 +480,9 @@ static_assert(offsetof(StandInHeap, placeLow) == 20);
 static_assert(offsetof(StandInHeap, placeHigh) == 24);
 static_assert(offsetof(StandInHeap, maker) == 28);
 static_assert(offsetof(StandInHeap, keyDigest) == 32);
-static_assert(offsetof(StandInHeap, reserved) == 48);
+static_assert(offsetof(StandInHeap, nextLookup) == 48);
+static_assert(offsetof(StandInHeap, serial) == 52);
+static_assert(offsetof(StandInHeap, reserved) == 56);
 
 // packages/app/src/store/layout.ts
 

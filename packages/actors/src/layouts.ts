@@ -18,6 +18,7 @@ export const MessageSlot = struct(320, {
   payloadBytes: 'u32',
   /** Microseconds of the sender's coarse clock (ACTORS-T3); 0 if that is no worker. */
   timestamp: 'i64',
+  /** In the mailbox of a stand-in: the serial (serial.ts). */
   idNode: 'u32',
   /** The pool's word. It names the thread of the id (STAMP-3). */
   holder: 'u32',
@@ -155,7 +156,9 @@ export const ThreadBlock = struct(512, {
   stealRequest: 'i32',
   /** 1 when the watchdog has found the worker in a turn, until it looks at its clock (PACE-2). */
   isLookDue: 'i32',
-  reservedRequest: ['u8', 120],
+  /** Of the control thread, which has no use for the rest of the line (serial.ts). */
+  nextSerial: 'i32',
+  reservedRequest: ['u8', 116],
   /** Runnable actors at the last pass of the loop. Idle workers read it. */
   runnable: 'i32',
   reservedRunnable: ['u8', 124],
@@ -264,7 +267,9 @@ export const SystemBlock = struct(128, {
   bulkKiB: 'i32',
   /** What the blocks of answers to other nodes have of the heap (answer-room.ts). */
   answerGranules: 'i32',
-  reserved: ['u8', 76],
+  /** Lookups that the control thread has not heard of (lookup-stack.ts). */
+  lookupStack: 'i32',
+  reserved: ['u8', 72],
 });
 
 /**

@@ -37,6 +37,7 @@ import { address } from './payload-owner.js';
 import { ringCells } from './ring-block.js';
 import { RunQueue } from './run-queue.js';
 import type { WorkerQueue } from './run-queue.js';
+import { giveSerial } from './serial.js';
 import { hasFollowers } from './series.js';
 import { Stamp } from './stamp.js';
 
@@ -203,12 +204,10 @@ export class Mailboxes {
     const block = this.blocks + index * BLOCK_WORDS;
     if (words[block + OWNER] !== this.thread) return this.sendRemote(low, index, block, slot);
     if ((words[block + REMOTE_STACK] | words[block + RING]) !== 0) this.refill(block);
+    giveSerial(this, block, slot);
     address(words, this.slotBase + slot * SLOT_WORDS, low);
     words[this.slotBase + slot * SLOT_WORDS + NEXT] = 0;
-    const tail = words[block + TAIL];
-    if (tail === 0) words[block + HEAD] = slot;
-    else words[this.slotBase + tail * SLOT_WORDS + NEXT] = slot;
-    words[block + TAIL] = slot;
+    this.appendList(block, slot, slot);
     if (words[block + SCHEDULED] === 0) this.schedule(index, block);
     return true;
   }
@@ -229,6 +228,7 @@ export class Mailboxes {
   /** `send` for who has a credit of the remote end and is within SENDING-1, which this ends. */
   sendRemote(low: number, index: number, block: number, slot: number): boolean {
     this.notices.carry(slot);
+    giveSerial(this, block, slot);
     address(this.words, this.slotBase + slot * SLOT_WORDS, low);
     const below = this.slotStacks.offer(block + REMOTE_STACK, slot);
     if (below === STACK_CLOSED) {

@@ -97,6 +97,15 @@ export class Notices {
     this.words[this.sendPasses] += 1;
   }
 
+  /** The actors to which threads are in the midst of what SENDING-1 covers. */
+  *underWay(): Iterable<number> {
+    for (let thread = MAIN_THREAD; thread < this.threadCount; thread++) {
+      const at = this.threads + thread * THREAD_WORDS;
+      const index = this.atomics.load(at + ThreadBlock.word.sendActor);
+      if (index !== 0) yield index;
+    }
+  }
+
   /** Tells the owner that an actor has mail in its stack, or signals. */
   makeReady(index: number): void {
     const block = this.blocks + index * BLOCK_WORDS;

@@ -1,6 +1,6 @@
 /** Two systems with threads, and sockets between them. */
 import { child, createActorSystem, supervisor } from '@ganglion/actors';
-import type { ActorSystem } from '@ganglion/actors';
+import type { ActorRef, ActorSystem } from '@ganglion/actors';
 import { killWorker } from '@ganglion/actors/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freeAddress } from './fixtures/free-address.js';
@@ -46,6 +46,18 @@ test('actors of two systems reach each other over sockets', async () => {
   b.register('own', b.spawn(Sum, 7));
   expect(await a.actorOn('b', 'own', Sum).ask.get()).toBe(7);
   expect(sum.id.node).toBeGreaterThan(0);
+});
+
+test('OUTGOING-4: a sender keeps its order through old and new references', async () => {
+  const [a, b] = systems as [ActorSystem, ActorSystem];
+  b.register('journal', b.spawn(Journal, 'own'));
+  const numbers = Array.from({ length: 20_000 }, (_, n) => n);
+  const refs: ActorRef<typeof Journal>[] = [];
+  for (const n of numbers) {
+    if (n % 500 === 0) refs.push(a.actorOn('b', 'journal', Journal));
+    await refs[n % refs.length].tellWait.add({ n });
+  }
+  expect(await refs[0].ask.all()).toEqual(numbers);
 });
 
 test('a system sees itself from its start on, and soon who leads', async () => {

@@ -12,6 +12,8 @@ import { Handoff } from '../handoffs.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { JUMP, PrivateBlock } from '../private-block.js';
 import type { Mailboxes } from '../mailbox.js';
+import { CONTROL_THREAD } from '../phases.js';
+import { SERIAL, serialWord } from '../serial.js';
 import { blocksText } from './blocks.js';
 import type { ActorSections, BlockRoutines } from './blocks.js';
 import { appendList, appendStack, refill, scheduleIdle } from './lists.js';
@@ -125,6 +127,7 @@ function post(mail: Mailboxes, writes: string, remote: string): string {
     ${actor.localDebt} = debt + 1;
     ${writeSlot(mail)}
     ${writes}
+    ${mail.thread === CONTROL_THREAD ? giveSerial(mail) : ''}
     ${header.next} = 0;
     ${header.toLow} = low;
     ${appendList(mail, 'slot', 'slot')}
@@ -165,6 +168,7 @@ function remotePost(mail: Mailboxes, writes: string): string {
     ${writes}
     ${own.seriesLow} = 0;
     ${jumpPointer()}
+    if (${actor.owner} === ${CONTROL_THREAD}) ${giveSerial(mail)}
     ${sendSlot} = slot;
     ${header.toLow} = low;
     const below = ${actor.remoteStack};
@@ -192,6 +196,11 @@ function ringPost(mail: Mailboxes, writes: string, leave: string): string {
     ${untakeSlot(mail)}
     ${leave}
     ${NOT_BEGUN}`;
+}
+
+/** SERIAL-1. */
+function giveSerial(mail: Mailboxes): string {
+  return `words[at + ${SERIAL}] = atomics.add(${serialWord(mail)}, 1);`;
 }
 
 /** JumpPointers.next. */

@@ -95,7 +95,8 @@ export class Exchange {
     const peers = (this.#peers = new Peers(seat, thread.timers, () => this.#looks.request()));
     const standIns = (this.#standIns = new StandIns(thread, (one) => this.#bonds.look(one)));
     const look = (index: number): void => this.#look(index);
-    const ready = (this.#ready = new ReadyBlocks(thread, standIns, look));
+    const heard = (index: number): void => this.#outgoing.twins.announced(index);
+    const ready = (this.#ready = new ReadyBlocks({ thread, standIns, look, heard }));
     const border = (this.#border = this.#makeBorder());
     this.#waitingAsks = new WaitingAsks(thread, standIns, border);
     const shapes = new Shapes(thread.directory);
@@ -103,7 +104,7 @@ export class Exchange {
     const cargo = new Cargo(thread, border, attachments);
     const mail = { thread, border, shapes, attachments, cargo };
     const letters = new Letters(mail);
-    const outgoing = (this.#outgoing = new OutgoingMail(mail, letters, look));
+    const outgoing = (this.#outgoing = new OutgoingMail(mail, { letters, standIns, ready, look }));
     const incoming = (this.#incoming = new IncomingMail(mail, ({ low }) => {
       const passing = standIns.at(indexOfId(low));
       if (passing !== undefined) this.#seekActor(passing);
@@ -213,7 +214,7 @@ export class Exchange {
 
   #ship(): boolean {
     this.#ready.step();
-    return this.#outgoing.step(this.#standIns) && this.#peers.isPacking;
+    return this.#outgoing.step() && this.#peers.isPacking;
   }
 
   /** True while something waits for room. */
@@ -260,6 +261,7 @@ export class Exchange {
   catchUp(): void {
     this.#incoming.answers.sendAll(this.#ready);
     this.#ready.catchUp();
+    this.#outgoing.lookups.endAbandoned();
     this.#looks.request();
   }
 
@@ -281,6 +283,7 @@ export class Exchange {
     this.#strangers.met(peer);
     this.#parts.meet({ id, number: peer.number, state });
     if (state !== 'alive') this.#outgoing.asks.failAll(peer);
+    if (state === 'suspect') this.#outgoing.held.resumeDelayed(peer);
     this.clusterActors.changed(peer);
     if (state === 'gone') this.#forget(peer);
     this.#looks.request();
@@ -344,6 +347,7 @@ export class Exchange {
     if (this.clusterActors.lost(standIn, exit)) return;
     this.#destinations.forget(standIn);
     this.#requests.forget(standIn);
+    this.#outgoing.lookups.end(standIn.index);
     this.#tethers.answered(standIn);
     this.#handOns.ended(standIn, exit);
     this.#ready.forget(standIn.index);
@@ -352,7 +356,11 @@ export class Exchange {
   }
 
   #found(standIn: StandIn, actor: IdWords): void {
+    const twin = standIn.peer.firstOf(actor, (one) => !this.#border.follows(one));
+    this.#outgoing.lookups.end(standIn.index);
     this.#standIns.found(standIn, actor);
+    if (twin !== undefined && !this.#border.follows(standIn))
+      this.#outgoing.twins.join(standIn, twin);
     this.#handOns.found(standIn, actor);
     this.#bonds.look(standIn);
     this.#tethers.answered(standIn);

@@ -13,9 +13,11 @@ export class HeldMail {
   /** None is empty. */
   readonly #lines = new Map<Peer, Set<StandIn>>();
   readonly #closed = new Set<StandIn>();
+  /** See LOOKUP-1. */
+  readonly #delayed = new Set<StandIn>();
 
   get isEmpty(): boolean {
-    return this.#lines.size === 0 && this.#closed.size === 0;
+    return this.#lines.size === 0 && this.#closed.size === 0 && this.#delayed.size === 0;
   }
 
   /** True if `release` has some. */
@@ -24,9 +26,10 @@ export class HeldMail {
     return false;
   }
 
-  /** True if some waits for room in the link to a node that answers. */
+  /** True if some waits for the link to a node that answers: for room, or for a lookup. */
   get awaitsLink(): boolean {
     for (const { state } of this.#lines.keys()) if (state === 'alive') return true;
+    for (const { peer } of this.#delayed) if (peer.state === 'alive') return true;
     return false;
   }
 
@@ -45,9 +48,19 @@ export class HeldMail {
     return true;
   }
 
-  /** Its actor has room again. */
+  /** It waits for a lookup. */
+  delay(standIn: StandIn): void {
+    this.#delayed.add(standIn);
+  }
+
+  /** Its actor has room again, or a lookup is over. */
   resume(standIn: StandIn): void {
-    if (this.#closed.delete(standIn)) this.#lineUp(standIn);
+    if (this.#closed.delete(standIn) || this.#delayed.delete(standIn)) this.#lineUp(standIn);
+  }
+
+  /** Resumes all that wait for lookups on a node. */
+  resumeDelayed(peer: Peer): void {
+    for (const standIn of this.#delayed) if (standIn.peer === peer) this.resume(standIn);
   }
 
   /** Takes up to `count` out of the line of each node, one by one while that has room. */
@@ -67,6 +80,7 @@ export class HeldMail {
     line?.delete(standIn);
     if (line?.size === 0) this.#lines.delete(standIn.peer);
     this.#closed.delete(standIn);
+    this.#delayed.delete(standIn);
   }
 
   #lineUp(standIn: StandIn): void {

@@ -15,5 +15,8 @@ export const StandInHeap = struct(64, {
   placeHigh: 'i32',
   maker: 'i32',
   keyDigest: ['i32', 4],
-  reserved: ['u8', 16],
+  /** Of a lookup (lookup-stack.ts). */
+  nextLookup: 'i32',
+  serial: 'i32',
+  reserved: ['u8', 8],
 });

@@ -6,6 +6,8 @@
  *   too much waits for its node, it stays in the mailbox, whose bound is the sender's.
  * OUTGOING-2: what cannot be sent, and an answer that cannot be taken, fail that message alone.
  * OUTGOING-3: a signal to a stand-in, as that of a link, leaves before the mail that came after it.
+ * OUTGOING-4: a sender's mail for one actor leaves in its order, also through several stand-ins
+ *   (twins.ts, lookups.ts). An ask that fails since its node is silent waits for no lookup.
  */
 import type { MessageShape } from '../behaviour-shape.js';
 import { ActorsError, textOf } from '../errors.js';
@@ -14,6 +16,7 @@ import { ActorBlock, MessageSlot } from '../layouts.js';
 import { INLINE_BYTES } from '../limits.js';
 import { HOLDS_REFS, RETURNED_MESSAGE } from '../phases.js';
 import { answerRequest, refuseRequest } from '../reply.js';
+import { Serials } from '../serial.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { payloadBytes } from '../value-message.js';
@@ -26,17 +29,20 @@ import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import { HeldMail } from './held-mail.js';
 import type { Letters } from './letters.js';
+import { Lookups } from './lookups.js';
 import type { Peer, StandIn } from './peer.js';
+import type { ReadyBlocks } from './ready-blocks.js';
 import { RemoteAsks } from './remote-asks.js';
 import { sendRepeats } from './repeats.js';
 import type { Shapes } from './shapes.js';
 import { setHandedOut } from './stand-in-marks.js';
 import type { StandIns } from './stand-ins.js';
+import { Twins } from './twins.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const { message: MESSAGE, toLow: TO_LOW, toHigh: TO_HIGH, askThread: ASK_THREAD } =
   MessageSlot.plain;
-const { mailboxHead, scheduled } = ActorBlock.plain;
+const { mailboxHead } = ActorBlock.plain;
 const { remoteStack } = ActorBlock.word;
 const MESSAGE_MASK = 0xffff;
 /** What one stand-in sends before the next. */
@@ -45,11 +51,23 @@ const BATCH = Object.freeze({ messages: 256, bytes: 2 ** 20 });
 const STEP_BATCHES = 16;
 const NO_ROOM = new Set<ActorsErrorCode>(['ACTORS_HEAP_EXHAUSTED', 'ACTORS_ACTORS_EXHAUSTED']);
 
+export interface OutgoingParts {
+  readonly letters: Letters;
+  readonly standIns: StandIns;
+  readonly ready: ReadyBlocks;
+  /** Handles the signals of a stand-in (OUTGOING-3). */
+  readonly look: (index: number) => void;
+}
+
 /** See the file's header. */
 export class OutgoingMail {
   readonly asks: RemoteAsks;
   readonly held: HeldMail = new HeldMail();
+  readonly twins: Twins;
+  readonly lookups: Lookups;
   readonly #thread: ActorThread;
+  readonly #standIns: StandIns;
+  readonly #serials: Serials;
   readonly #border: Border;
   readonly #shapes: Shapes;
   readonly #letters: Letters;
@@ -59,12 +77,14 @@ export class OutgoingMail {
   /** Messages that the present batch may still have, with the one in hand. */
   #left = 0;
 
-  /** @param look handles the signals of a stand-in (OUTGOING-3) */
   constructor(
     { thread, border, shapes, attachments, cargo }: MailParts,
-    letters: Letters,
-    look: (index: number) => void,
+    { letters, standIns, ready, look }: OutgoingParts,
   ) {
+    const serials = (this.#serials = new Serials(thread.mail));
+    this.twins = new Twins({ thread, serials, standIns, ready });
+    this.lookups = new Lookups({ thread, serials, resume: (one) => this.held.resume(one) });
+    this.#standIns = standIns;
     this.#look = look;
     this.asks = new RemoteAsks(thread);
     this.#thread = thread;
@@ -76,8 +96,10 @@ export class OutgoingMail {
   }
 
   /** Sends the mail of scheduled stand-ins, or holds it back. True if a waiter was called. */
-  step(standIns: StandIns): boolean {
+  step(): boolean {
     let hasCalled = false;
+    const standIns = this.#standIns;
+    this.lookups.take();
     const { runQueue } = this.#thread.mail;
     if (this.held.isDue) for (const standIn of this.held.release(STEP_BATCHES)) {
       if (this.#ship(standIn) && standIns.callWaiter(standIn)) hasCalled = true;
@@ -106,27 +128,66 @@ export class OutgoingMail {
     if (this.held.hold(standIn)) return false;
     const block = this.#thread.blockOf(standIn.index);
     let bytes = 0;
+    let isDelayed = false;
     for (this.#left = BATCH.messages; this.#left > 0 && bytes < BATCH.bytes; this.#left--) {
       if (words[block + mailboxHead] === 0 && words[block + remoteStack] !== 0) mail.refill(block);
       if (mail.notices.hasSignals(block)) this.#look(standIn.index);
-      const slot = mail.take(block);
-      if (slot === 0) break;
-      bytes += payloadBytes(this.#thread, slot);
-      try {
-        this.#send(standIn, actor, slot);
-      } catch (error) {
-        const text = `cannot be reached with it: ${textOf(error)}`;
-        setHandedOut(this.#thread, standIn.low, true);
-        refuseRequest(this.#thread, slot, 'ACTORS_VALUE_INVALID', text, 'waiting');
-      }
+      if (words[block + mailboxHead] === 0) break;
+      const next = this.twins.next(standIn);
+      const barrier = this.#barrierOf(next);
+      isDelayed = barrier !== undefined && this.#isBehind(next, barrier);
+      if (isDelayed) break;
+      if (next !== standIn) bytes += this.#shipFirstOfTwin(next, actor);
+      else bytes += this.#shipFirst(next, actor, barrier === undefined && next.merge === undefined);
     }
     mail.returnCredits(block);
-    if (mail.hasMail(block)) mail.schedule(standIn.index, block);
-    else words[block + scheduled] = 0;
+    if (isDelayed) {
+      this.held.delay(standIn);
+      this.lookups.delay(standIn);
+    } else mail.reschedule(standIn.index, block);
     return true;
   }
 
-  #send(standIn: StandIn, actor: IdWords, slot: number): void {
+  #barrierOf(standIn: StandIn): number | undefined {
+    const barrier = this.lookups.barrierOf(standIn);
+    return barrier === undefined || this.#border.follows(standIn) ? undefined : barrier;
+  }
+
+  /** True if the first message of a stand-in has to wait (OUTGOING-4). */
+  #isBehind({ index, peer }: StandIn, barrier: number): boolean {
+    const thread = this.#thread;
+    const slot = thread.words[thread.blockOf(index) + mailboxHead];
+    const isAsk = thread.words[thread.payloadWord(slot) - INLINE_WORD + ASK_THREAD] !== 0;
+    return this.#serials.of(slot) > barrier && !(isAsk && peer.state === 'suspect');
+  }
+
+  /** A twin that is emptied before its look gets no turn of its own. */
+  #shipFirstOfTwin(twin: StandIn, actor: IdWords): number {
+    const { mail } = this.#thread;
+    const block = this.#thread.blockOf(twin.index);
+    if (mail.notices.hasSignals(block)) this.#look(twin.index);
+    const bytes = this.#shipFirst(twin, actor, false);
+    mail.returnCredits(block);
+    this.#standIns.callWaiter(twin);
+    return bytes;
+  }
+
+  /** @returns the bytes of the message */
+  #shipFirst(standIn: StandIn, actor: IdWords, withRepeats: boolean): number {
+    const thread = this.#thread;
+    const slot = thread.mail.take(thread.blockOf(standIn.index));
+    const bytes = payloadBytes(thread, slot);
+    try {
+      this.#send(standIn, actor, slot, withRepeats ? this.#left - 1 : 0);
+    } catch (error) {
+      const text = `cannot be reached with it: ${textOf(error)}`;
+      setHandedOut(thread, standIn.low, true);
+      refuseRequest(thread, slot, 'ACTORS_VALUE_INVALID', text, 'waiting');
+    }
+    return bytes;
+  }
+
+  #send(standIn: StandIn, actor: IdWords, slot: number, repeatsMax: number): void {
     const thread = this.#thread;
     const { words } = thread;
     const at = thread.payloadWord(slot) - INLINE_WORD;
@@ -148,18 +209,20 @@ export class OutgoingMail {
     const isAsk = words[at + ASK_THREAD] !== 0;
     if (isAsk || !isPlain(message) || this.#letters.senderOf(peer, at).number !== 0)
       this.#sendAcrossBorder(standIn, actor, slot, message);
-    else this.#sendPlainTells(standIn, actor, slot, message);
+    else this.#sendPlainTells(standIn, actor, slot, message, repeatsMax);
   }
 
-  /** Sends a tell, and those behind it that differ in their fields alone. */
-  #sendPlainTells(standIn: StandIn, actor: IdWords, first: number, { bytes }: MessageShape): void {
+  /** Sends a tell, and up to `most` behind it that differ in their fields alone. */
+  #sendPlainTells(
+    standIn: StandIn, actor: IdWords, first: number, { bytes }: MessageShape, most: number,
+  ): void {
     const thread = this.#thread;
     const word = thread.payloadWord(first);
     const detail = thread.words[word - INLINE_WORD + MESSAGE] & MESSAGE_MASK;
     const tell = { low: actor.low, high: actor.high, detail, words: thread.words, word, bytes };
     standIn.peer.sendPlainTell(tell);
     const block = thread.blockOf(standIn.index);
-    this.#left -= sendRepeats(thread.mail, block, standIn.peer, tell, this.#left - 1);
+    this.#left -= sendRepeats(thread.mail, block, standIn.peer, tell, most);
     thread.finish(first);
   }
 

@@ -10,6 +10,7 @@ import type { Frame, PlainTell } from './frame.js';
 import { isNeedless } from './needless.js';
 import { OwedAnswers } from './owed-answers.js';
 import type { Pack, PackTarget, Parcel } from './pack.js';
+import type { Merge } from './twins.js';
 import { Unlinks } from './unlinks.js';
 
 /** Bytes that wait for a node before its mail waits in the mailboxes here. */
@@ -36,6 +37,8 @@ export interface StandIn extends IdWords {
   exits: number;
   /** The last that the other node told of the actor, as it counts (exit-event.ts); 0 if none. */
   lastExit: number;
+  /** Undefined while it has no twin. */
+  merge: Merge | undefined;
 }
 
 /** How frames get to a node. */

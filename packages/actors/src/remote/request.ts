@@ -2,14 +2,17 @@
  * Asking for an actor on another node, from any thread: its stand-in is made at once, with the
  * request in the place of arguments. The control thread goes on with it (requests.ts).
  */
+import { indexOfId } from '../actor-id.js';
 import type { AnyBehaviour, SpawnOptions } from '../contract/behaviour.js';
 import { ActorsError } from '../errors.js';
+import { ActorBlock } from '../layouts.js';
 import { nameKey } from '../names-key.js';
 import { CONTROL_THREAD } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { imageOf, placeActor } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { ownNode } from './id.js';
+import { LookupStack } from './lookup-stack.js';
 import { setHandedOut } from './stand-in-marks.js';
 
 /** What a stand-in asks of its node. */
@@ -53,6 +56,7 @@ export function clusterKey(scope: 'singleton' | 'tree' | 'child' | 'name', name:
 /** In the place of a node's id. */
 export const LEAST_LOADED = 'leastLoaded';
 
+const { argsBlock, argsBytes } = ActorBlock.plain;
 const NOTHING = new Uint8Array(0);
 const NODE_ID_LENGTH_MAX = 128;
 
@@ -72,7 +76,8 @@ export function requestActor(
   if ('scope' in wanted) requireCluster(thread, `${wanted.scope} ${wanted.name}`);
   else if (sharded !== undefined) requireCluster(thread, `sharded ${sharded}`);
   else requireNode(thread, node);
-  if ('node' in wanted && 'name' in wanted) nameKey(wanted.name);
+  const isLookup = 'node' in wanted && 'name' in wanted;
+  if (isLookup) nameKey(wanted.name);
   const before = thread.refsEncoded;
   const image = 'args' in wanted ? imageOf(thread, behaviour, wanted.args) : undefined;
   const request: ActorRequest = {
@@ -92,10 +97,19 @@ export function requestActor(
     { behaviour: thread.programFor(behaviour), stateBytes: 0, bytes },
     {
       placement: { thread: CONTROL_THREAD, isPinned: true }, restartType: 0, parent: 0,
-      beforeStart: (id) => setHandedOut(thread, id.low, false),
+      beforeStart(id) {
+        setHandedOut(thread, id.low, false);
+        if (isLookup) new LookupStack(thread).push(indexOfId(id.low));
+      },
     },
   );
   return thread.makeRef(low, high);
+}
+
+/** The request in the block of a stand-in whose actor was never known. */
+export function readRequest({ words, heap, codec }: ActorThread, block: number): ActorRequest {
+  const bytes = heap.load(words[block + argsBlock], words[block + argsBytes]);
+  return codec.decode(bytes) as ActorRequest; // `requestActor` has encoded it
 }
 
 /** A `spawn` that names a node or a device. @throws ActorsError as `requestActor` does */

@@ -103,7 +103,7 @@ export class StandIns {
     const behaviour = this.#thread.behaviourOf(low, high);
     const standIn = {
       low, high, index, peer, behaviour,
-      actor: undefined, isPaused: false, isMoving: false, exits: 0, lastExit: 0,
+      actor: undefined, isPaused: false, isMoving: false, exits: 0, lastExit: 0, merge: undefined,
     };
     this.#byIndex.set(index, standIn);
     setUnbound(this.#thread, low);

@@ -18,6 +18,8 @@ const TEXT_LENGTH = 500;
 /** One of so many is long: on a narrow line it takes seconds. */
 const LONG_SHARE = 16 * TEXT_SHARE;
 const LONG_LENGTH = 40_000;
+/** One of so many goes through a second reference (OUTGOING-4). */
+const SECOND_SHARE = 3;
 
 interface Numbered {
   readonly pair: number;
@@ -39,6 +41,8 @@ type Other = ActorRef<typeof messages>;
 
 interface Line {
   readonly other: Other;
+  /** Found in the same way. Of a lookup it is a twin, if it has found the same actor. */
+  readonly second: Other;
   readonly pair: number;
 }
 
@@ -48,6 +52,10 @@ interface TalkerState extends TalkerArguments {
 
 function textOf(number: number): string {
   return 'x'.repeat((number + TEXT_SHARE) % LONG_SHARE === 0 ? LONG_LENGTH : number % TEXT_LENGTH);
+}
+
+function textOfId({ id: { node, index, generation } }: ActorRef): string {
+  return `${node}/${index}/${generation}`;
 }
 
 /** Sends numbered messages to another actor, found anew if the one before has ended. */
@@ -60,13 +68,16 @@ function send(
   if (line?.other.alive !== true) {
     const other = find();
     const isOpen = (): boolean => own.alive && other.alive;
-    line = { other, pair: pairs.open(process, `${process} ${name} to ${to}`, isOpen) };
+    const pair = pairs.open(process, `${process} ${name} to ${to}`, isOpen);
+    line = { other, second: find(), pair };
     lines.set(to, line);
   }
-  const { other, pair } = line;
+  const { pair, second } = line;
+  const hasTwin = second.alive && textOfId(second) === textOfId(line.other);
   try {
     for (let n = 0; n < times; n += 1) {
       const number = pairs.next(pair);
+      const other = hasTwin && number % SECOND_SHARE === 0 ? second : line.other;
       if (number % TEXT_SHARE !== 0) other.tell.take({ pair, number });
       else other.tell.read({ pair, number, text: textOf(number) });
       pairs.sent(pair);
@@ -87,9 +98,7 @@ export const Talker = actor(import.meta.url, 'Talker', {
     },
     meet: (self, { other, times }): void => {
       if (!other.alive) return;
-      const { node, index, generation } = other.id;
-      const to = `${node}/${index}/${generation}`;
-      send(self.ref, self.state, to, times, (): Other => other.as(Talker));
+      send(self.ref, self.state, textOfId(other), times, (): Other => other.as(Talker));
     },
     take: ({ state }, { pair, number }) => take(state, { pair, number }),
     read: ({ state }, message) => take(state, message.value),

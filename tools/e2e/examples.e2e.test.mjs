@@ -6,10 +6,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { inRoot } from '../bootstrap/paths.mjs';
 import { freePorts } from './free-ports.mjs';
-import { startProcess } from './started.mjs';
-
-/** The watchdog says on a busy machine that a turn was long; that is no fault. */
-const LONG_TURN = /^ganglion: \S+ on worker \d+ has been in one turn for \d+ ms.*\n/gm;
+import { startProcess, withoutLongTurns } from './started.mjs';
 
 const run = (example, ...args) => runFile(inRoot('examples', example, 'dist', 'main.js'), args);
 
@@ -17,7 +14,7 @@ function runFile(main, args) {
   const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...args], {
     encoding: 'utf8', timeout: 60_000,
   });
-  return { status, stdout, said: stderr.replace(LONG_TURN, '') };
+  return { status, stdout, said: withoutLongTurns(stderr) };
 }
 
 test('examples/counter prints what the README says', () => {

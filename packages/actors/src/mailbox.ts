@@ -204,10 +204,12 @@ export class Mailboxes {
     const block = this.blocks + index * BLOCK_WORDS;
     if (words[block + OWNER] !== this.thread) return this.sendRemote(low, index, block, slot);
     if ((words[block + REMOTE_STACK] | words[block + RING]) !== 0) this.refill(block);
-    giveSerial(this, block, slot);
     address(words, this.slotBase + slot * SLOT_WORDS, low);
     words[this.slotBase + slot * SLOT_WORDS + NEXT] = 0;
-    this.appendList(block, slot, slot);
+    const tail = words[block + TAIL];
+    if (tail === 0) words[block + HEAD] = slot;
+    else words[this.slotBase + tail * SLOT_WORDS + NEXT] = slot;
+    words[block + TAIL] = slot;
     if (words[block + SCHEDULED] === 0) this.schedule(index, block);
     return true;
   }

@@ -2,8 +2,9 @@
  * Serials: one order of all mail for other nodes, whichever mailbox it waits in (decision 0090).
  *
  * SERIAL-1: a message for a block of the control thread takes the next serial just before it is
- *   linked. So if a sender has sent one message before another, wherever it ran, the first and all
- *   that is before it in its mailbox have lower serials than the second.
+ *   pushed. So if a sender has sent one message before another, wherever it ran, the first and all
+ *   that is before it in its mailbox have lower serials than the second. What the control thread
+ *   passes on for other nodes has the serial 0.
  * SERIAL-2: a serial has 32 bits, and is read as the last with those bits. Mail that waits while
  *   2^32 other messages are sent may lose its place, and nothing else.
  */

@@ -127,7 +127,6 @@ function post(mail: Mailboxes, writes: string, remote: string): string {
     ${actor.localDebt} = debt + 1;
     ${writeSlot(mail)}
     ${writes}
-    ${mail.thread === CONTROL_THREAD ? giveSerial(mail) : ''}
     ${header.next} = 0;
     ${header.toLow} = low;
     ${appendList(mail, 'slot', 'slot')}
@@ -168,7 +167,7 @@ function remotePost(mail: Mailboxes, writes: string): string {
     ${writes}
     ${own.seriesLow} = 0;
     ${jumpPointer()}
-    if (${actor.owner} === ${CONTROL_THREAD}) ${giveSerial(mail)}
+    ${giveSerial(mail)}
     ${sendSlot} = slot;
     ${header.toLow} = low;
     const below = ${actor.remoteStack};
@@ -200,7 +199,8 @@ function ringPost(mail: Mailboxes, writes: string, leave: string): string {
 
 /** SERIAL-1. */
 function giveSerial(mail: Mailboxes): string {
-  return `words[at + ${SERIAL}] = atomics.add(${serialWord(mail)}, 1);`;
+  return `if (${actor.owner} === ${CONTROL_THREAD})
+    words[at + ${SERIAL}] = atomics.add(${serialWord(mail)}, 1);`;
 }
 
 /** JumpPointers.next. */

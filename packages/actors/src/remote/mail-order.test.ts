@@ -1,22 +1,28 @@
 /** The order of one sender's mail for one actor, through several references (OUTGOING-4). */
 import { seededRandom } from '@ganglion/runtime';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { indexOfId } from '../actor-id.js';
+import { idLow, indexOfId } from '../actor-id.js';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { MortalWorkers } from '../fixtures/mortal-workers.js';
 import { FAR, far, near, settled, standIn, Total } from '../fixtures/near-node.js';
 import type { Near } from '../fixtures/near-node.js';
+import { pass } from '../fixtures/stepping.js';
 import { ref, u32 } from '../kinds.js';
-import { ActorBlock } from '../layouts.js';
+import { ActorBlock, ThreadBlock } from '../layouts.js';
 import { NewBlocks } from '../new-blocks.js';
-import { reasonNumber } from '../phases.js';
+import { CONTROL_THREAD, reasonNumber } from '../phases.js';
 import { pusherOf } from '../ready-mark.js';
 import type { ActorRefObject } from '../ref-object.js';
-import { serialWord } from '../serial.js';
+import { Serials, serialWord } from '../serial.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
+import type { SteppedSystem } from '../testing/stepped.js';
 import { workerThread } from '../worker-threads.js';
 import { FrameKind } from './frame.js';
+import { Lookups } from './lookups.js';
+import type { StandIn } from './peer.js';
+import { requestActor } from './request.js';
+import { StandIns } from './stand-ins.js';
 import { Twins } from './twins.js';
 
 type TotalRef = ActorRef<typeof Total>;
@@ -40,6 +46,12 @@ export const Writer = actor(import.meta.url, 'Writer', {
       self.actorOn('b', 'diary', Diary).tell.note({ sender: state.sender, n: state.sent++ });
     },
   },
+});
+
+export const Room = actor(import.meta.url, 'Room', {
+  init: (_self, key: string) => key,
+  messages: { knock: {} },
+  receive: { knock: () => undefined },
 });
 
 export const Seeker = actor(import.meta.url, 'Seeker', {
@@ -67,6 +79,15 @@ async function twins(node: Near, count: number): Promise<readonly TotalRef[]> {
   await node.system.settle();
   node.link.sent.length = 0;
   return all;
+}
+
+/** Lets the main thread go on when the control thread is about to send its next message. */
+function duringBatch(send: () => void): void {
+  const late = vi.spyOn(Twins.prototype, 'next').mockImplementationOnce(function (this: Twins, of) {
+    send();
+    return this.next(of);
+  });
+  onTestFinished(() => late.mockRestore());
 }
 
 /** A reference that is in use, and a lookup whose mail lies between two of its messages. */
@@ -135,12 +156,10 @@ test('TWINS-2: mail comes first that another sender is yet to announce', async (
 test('TWINS-2: and mail that is announced when a batch is under way', async () => {
   const node = near();
   const [one, other] = await twins(node, 2);
-  const late = vi.spyOn(Twins.prototype, 'next').mockImplementationOnce(function (this: Twins, of) {
+  duringBatch(() => {
     other.tell.add({ by: 2 });
     one.tell.add({ by: 3 });
-    return this.next(of);
   });
-  onTestFinished(() => late.mockRestore());
   one.tell.add({ by: 1 });
   await node.system.settle();
   expect(sums(node)).toEqual([1, 2, 3]);
@@ -155,6 +174,91 @@ test('TWINS-2: twins without mail cost nothing', async () => {
   await node.system.settle();
   expect(sums(node)).toEqual([1]);
   expect(looks.mock.calls.length).toBeLessThan(10);
+});
+
+test('TWINS-1: a twin whose mail another has sent has room again for who waits', async () => {
+  const node = near({ mailboxCapacity: 8 });
+  const [one, other] = await twins(node, 2);
+  const { mail } = node.system.main;
+  const { low, high } = other as ActorRef as ActorRefObject;
+  const room = mail.roomOf(low, high);
+  const calls = vi.spyOn(StandIns.prototype, 'callWaiter');
+  onTestFinished(() => calls.mockRestore());
+  duringBatch(() => {
+    other.tell.add({ by: 2 });
+    one.tell.add({ by: 3 });
+  });
+  one.tell.add({ by: 1 });
+  await node.system.settle();
+  expect(calls).toHaveBeenCalledWith(expect.objectContaining({ low }));
+  expect(mail.roomOf(low, high)).toBe(room);
+});
+
+test('OUTGOING-3: the signal to a twin leaves before the mail that came after it', async () => {
+  const node = near();
+  const [one, other] = await twins(node, 2);
+  duringBatch(() => {
+    node.system.exit(other, 'shutdown');
+    other.tell.add({ by: 2 });
+    one.tell.add({ by: 3 });
+  });
+  one.tell.add({ by: 1 });
+  await node.system.settle();
+  const { tell, signal } = FrameKind;
+  expect(node.link.sent.map(({ kind }) => kind)).toEqual([tell, signal, tell, tell]);
+});
+
+test('the reference to a key is no twin of its actor, and waits for no lookup', async () => {
+  const nodes = steppedCluster(['a', 'b', 'c'], { behaviours: [Room], workers: 1 });
+  const [a, b, c] = [nodes.system('a'), nodes.system('b'), nodes.system('c')];
+  const joins = vi.spyOn(Twins.prototype, 'join');
+  const delays = vi.spyOn(Lookups.prototype, 'delay');
+  onTestFinished(() => void vi.restoreAllMocks());
+  const knock = async (system: SteppedSystem): Promise<ActorRef> => {
+    const room = system.sharded('rooms', Room, { hosts: system === b }).of('hall');
+    room.tell.knock();
+    await pass(nodes, 2_000, 50);
+    return room;
+  };
+  const { id } = await knock(b);
+  b.main.names.register('hall', b.main.makeRef(idLow(id.index, id.generation), 0));
+  const before = a.actorOn('b', 'hall', Room);
+  await nodes.settle();
+  const keys = [await knock(a), await knock(c)];
+  const after = c.actorOn('b', 'hall', Room);
+  await knock(c);
+  expect([before, after, ...keys].map((one) => one.id)).toEqual([id, id, id, id]);
+  expect([joins.mock.calls, delays.mock.calls]).toEqual([[], []]);
+});
+
+test('LOOKUP-2: mail waits for a lookup that is made when a batch is under way', async () => {
+  const node = near();
+  const known = await standIn(node, 1);
+  duringBatch(() => {
+    node.system.actorOn('far', 'total', Total);
+    known.tell.add({ by: 2 });
+  });
+  known.tell.add({ by: 1 });
+  await node.system.settle();
+  expect(sums(node)).toEqual([1]);
+});
+
+test('LOOKUP-3: one ends that was not heard of yet, and at a death only the abandoned', () => {
+  const thread = near().system.main;
+  const { words, mail } = thread;
+  const all = new Lookups({ thread, serials: new Serials(mail), resume: () => undefined });
+  const lookUp = () => indexOfId(requestActor(thread, Total, { node: 'far', name: 'total' }).low);
+  const known = { peer: { id: 'far' }, behaviour: thread.programFor(Total) } as StandIn;
+  all.end(lookUp());
+  expect(all.barrierOf(known)).toBeUndefined();
+  const owner = thread.blockOf(lookUp()) + ActorBlock.word.owner;
+  const barriers = [[CONTROL_THREAD, 1], [0, 0], [0, 1]].map(([published, isDead]) => {
+    words[owner] = published;
+    words[mail.threadBlock + ThreadBlock.word.dead] = isDead;
+    all.endAbandoned();
+    return all.barrierOf(known);
+  });
+  expect(barriers).toEqual([1, 1, undefined]);
 });
 
 test('LOOKUP-1: mail waits for an older lookup, and not for a younger one', async () => {
@@ -210,7 +314,7 @@ test('LOOKUP-3: it does not wait for one whose worker died before it was publish
   const threads = new MortalWorkers({ behaviours, onWake: () => undefined });
   const node = near({ behaviours, threads, onWake: () => undefined });
   const { system } = node;
-  const pass = async (): Promise<void> => {
+  const goOn = async (): Promise<void> => {
     for (let round = 0; round < 40; round++) {
       for (const end of [...threads.of(system), ...system.ends]) if (end.hasWork) end.step();
       threads.of(system);
@@ -219,7 +323,7 @@ test('LOOKUP-3: it does not wait for one whose worker died before it was publish
   };
   const known = system.spawnOn('far', Total);
   const seeker = system.spawn(0, Seeker);
-  await pass();
+  await goOn();
   node.link.receive(FrameKind.found, { ...far(1), number: node.link.last(FrameKind.spawn).number });
   const [worker] = threads.of(system);
   const death = vi.spyOn(NewBlocks.prototype, 'publish').mockImplementationOnce(() => {
@@ -233,7 +337,7 @@ test('LOOKUP-3: it does not wait for one whose worker died before it was publish
   known.tell.add({ by: 1 });
   for (const end of system.ends) if (end.hasWork) end.step();
   expect(sums(node)).toEqual([]);
-  await pass();
+  await goOn();
   expect(sums(node)).toEqual([1]);
 });
 
@@ -251,7 +355,7 @@ test('a node stops only after the mail that a lookup has held back', async () =>
   const node = near();
   const known = await standIn(node, 1);
   const close = vi.spyOn(node.link, 'close');
-  const pass = async (): Promise<void> => {
+  const goOn = async (): Promise<void> => {
     for (let round = 0; round < 20; round++) {
       await node.system.settle();
       await node.system.time.run(10);
@@ -260,10 +364,10 @@ test('a node stops only after the mail that a lookup has held back', async () =>
   node.system.actorOn('far', 'total', Total);
   known.tell.add({ by: 1 });
   node.system.stop();
-  await pass();
+  await goOn();
   expect(close).not.toHaveBeenCalled();
   await answer(node, lookups(node)[0], 2);
-  await pass();
+  await goOn();
   expect([sums(node), close.mock.calls.length]).toEqual([[1], 1]);
 });
 

@@ -73,7 +73,7 @@ export class Twins {
   next(standIn: StandIn): StandIn {
     const { merge } = standIn;
     if (merge === undefined) return standIn;
-    this.announced(standIn.index);
+    this.announced(standIn.index); // nobody announces what is passed on
     for (let top = merge.heap; top !== undefined; top = merge.heap) {
       const isLeft = this.#parts.standIns.at(top.standIn.index) === top.standIn;
       if (isLeft && this.#firstSerial(top.standIn) === top.serial) {

@@ -468,7 +468,7 @@ struct StandInHeap {
   std::int32_t maker;
   std::int32_t keyDigest[4];
   std::int32_t nextLookup;
-  std::int32_t serial;
+  std::int32_t kin;
   std::uint8_t reserved[8];
 };
 static_assert(sizeof(StandInHeap) == 64);
@@ -481,7 +481,7 @@ static_assert(offsetof(StandInHeap, placeHigh) == 24);
 static_assert(offsetof(StandInHeap, maker) == 28);
 static_assert(offsetof(StandInHeap, keyDigest) == 32);
 static_assert(offsetof(StandInHeap, nextLookup) == 48);
-static_assert(offsetof(StandInHeap, serial) == 52);
+static_assert(offsetof(StandInHeap, kin) == 52);
 static_assert(offsetof(StandInHeap, reserved) == 56);
 
 // packages/app/src/store/layout.ts

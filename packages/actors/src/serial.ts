@@ -13,6 +13,8 @@ import type { Mailboxes } from './mailbox.js';
 import { CONTROL_THREAD } from './phases.js';
 
 const OWNER = ActorBlock.word.owner;
+const HEAD = ActorBlock.plain.mailboxHead;
+const BLOCK_WORDS = ActorBlock.size / 4;
 const SLOT_WORDS = MessageSlot.size / 4;
 /** In memory an id's node is always this one, so its word is free. */
 export const SERIAL: number = MessageSlot.plain.idNode;
@@ -22,15 +24,11 @@ export function serialWord({ threads }: Mailboxes): number {
   return threads + CONTROL_THREAD * (ThreadBlock.size / 4) + ThreadBlock.word.nextSerial;
 }
 
-/** Of a message or a lookup. */
-export function takeSerial(mail: Mailboxes): number {
-  return mail.atomics.add(serialWord(mail), 1);
-}
-
 /** SERIAL-1, for a slot that goes to a block. generated/posts.ts does the same. */
 export function giveSerial(mail: Mailboxes, block: number, slot: number): void {
   if (mail.words[block + OWNER] === CONTROL_THREAD)
-    mail.words[mail.slotBase + slot * SLOT_WORDS + SERIAL] = takeSerial(mail);
+    mail.words[mail.slotBase + slot * SLOT_WORDS + SERIAL] =
+      mail.atomics.add(serialWord(mail), 1);
 }
 
 /** The control thread's view: numbers that do not wrap. */
@@ -48,15 +46,16 @@ export class Serials {
     return this.#next;
   }
 
-  /** See SERIAL-2. */
-  widen(bits: number): number {
+  /** Of the first message of a stand-in, published or not, which is in its list then. */
+  firstAt(index: number): number | undefined {
+    const mail = this.#mail;
+    const { words, slotBase } = mail;
+    const block = mail.blocks + index * BLOCK_WORDS;
+    if (mail.atomics.load(block + OWNER) !== CONTROL_THREAD) return undefined;
+    if (words[block + HEAD] === 0) mail.refill(block);
+    const slot = words[block + HEAD];
+    if (slot === 0) return undefined;
     const last = this.next - 1;
-    return last - ((last - bits) >>> 0);
-  }
-
-  /** Of a message in a stand-in's mailbox. */
-  of(slot: number): number {
-    const { words, slotBase } = this.#mail;
-    return this.widen(words[slotBase + slot * SLOT_WORDS + SERIAL]);
+    return last - ((last - words[slotBase + slot * SLOT_WORDS + SERIAL]) >>> 0);
   }
 }

@@ -95,10 +95,10 @@ export class Exchange {
     const peers = (this.#peers = new Peers(seat, thread.timers, () => this.#looks.request()));
     const standIns = (this.#standIns = new StandIns(thread, (one) => this.#bonds.look(one)));
     const look = (index: number): void => this.#look(index);
-    const heard = (index: number): void => this.#outgoing.twins.announced(index);
+    const heard = (index: number): void => this.#outgoing.order.announced(index);
     const ready = (this.#ready = new ReadyBlocks({ thread, standIns, look, heard }));
     const border = (this.#border = this.#makeBorder());
-    this.#waitingAsks = new WaitingAsks(thread, standIns, border);
+    this.#waitingAsks = new WaitingAsks(thread, standIns, border, (at) => this.#shortened(at));
     const shapes = new Shapes(thread.directory);
     const attachments = new Attachments(thread);
     const cargo = new Cargo(thread, border, attachments);
@@ -261,7 +261,7 @@ export class Exchange {
   catchUp(): void {
     this.#incoming.answers.sendAll(this.#ready);
     this.#ready.catchUp();
-    this.#outgoing.lookups.endAbandoned();
+    this.#outgoing.order.beforeSuccession();
     this.#looks.request();
   }
 
@@ -326,6 +326,12 @@ export class Exchange {
     this.#waitingAsks.watch(standIn);
   }
 
+  /** A timer has taken the first message of a stand-in. */
+  #shortened(index: number): void {
+    this.#outgoing.order.lookups.shortened(index);
+    this.#looks.request();
+  }
+
   #standInFor(actor: IdWords, behaviour: number, of?: Peer): IdWords {
     const node = actor.high >>> 16;
     const peer = of ?? this.#peers.numbered(node);
@@ -347,7 +353,7 @@ export class Exchange {
     if (this.clusterActors.lost(standIn, exit)) return;
     this.#destinations.forget(standIn);
     this.#requests.forget(standIn);
-    this.#outgoing.lookups.end(standIn.index);
+    this.#outgoing.order.lookups.end(standIn.index);
     this.#tethers.answered(standIn);
     this.#handOns.ended(standIn, exit);
     this.#ready.forget(standIn.index);
@@ -356,11 +362,8 @@ export class Exchange {
   }
 
   #found(standIn: StandIn, actor: IdWords): void {
-    const twin = standIn.peer.firstOf(actor, (one) => !this.#border.follows(one));
-    this.#outgoing.lookups.end(standIn.index);
     this.#standIns.found(standIn, actor);
-    if (twin !== undefined && !this.#border.follows(standIn))
-      this.#outgoing.twins.join(standIn, twin);
+    this.#outgoing.order.found(standIn);
     this.#handOns.found(standIn, actor);
     this.#bonds.look(standIn);
     this.#tethers.answered(standIn);

@@ -17,6 +17,6 @@ export const StandInHeap = struct(64, {
   keyDigest: ['i32', 4],
   /** Of a lookup (lookup-stack.ts). */
   nextLookup: 'i32',
-  serial: 'i32',
+  kin: 'i32',
   reserved: ['u8', 8],
 });

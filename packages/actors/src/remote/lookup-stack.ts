@@ -2,9 +2,18 @@
 import { createReturnStacks } from '@ganglion/memory';
 import type { ReturnStacks } from '@ganglion/memory';
 import { ActorBlock, SystemBlock } from '../layouts.js';
-import { takeSerial } from '../serial.js';
 import type { ActorThread } from '../thread.js';
 import { StandInHeap } from './layouts.js';
+
+/** 2^32 by the golden ratio. */
+const MIX = 0x9e3779b1;
+
+/** A node and a behaviour as one word. Two that have the same only wait for each other in vain. */
+export function kinOf(node: string, behaviour: number): number {
+  let kin = behaviour;
+  for (let at = 0; at < node.length; at++) kin = Math.imul(kin, MIX) ^ node.charCodeAt(at);
+  return kin;
+}
 
 /** One thread's end. */
 export class LookupStack {
@@ -20,9 +29,9 @@ export class LookupStack {
     this.#head = memory.region.plan.sections.system.word + SystemBlock.word.lookupStack;
   }
 
-  /** Of a block that has its request, and is not published yet. */
-  push(index: number): void {
-    Atomics.store(this.#thread.words, this.#serialWord(index), takeSerial(this.#thread.mail));
+  /** Of a block that is not published yet. */
+  push(index: number, kin: number): void {
+    Atomics.store(this.#thread.words, this.#kinWord(index), kin);
     this.#stacks.push(this.#head, index);
   }
 
@@ -30,14 +39,14 @@ export class LookupStack {
     return this.#stacks.isEmpty(this.#head);
   }
 
-  /** Control only: takes all, the oldest first, each with the bits of its serial. */
-  take(handle: (index: number, serial: number) => void): void {
+  /** Control only: takes all. */
+  take(handle: (index: number, kin: number) => void): void {
     const stacks = this.#stacks;
-    for (let index = stacks.takeInOrder(this.#head); index !== 0; index = stacks.next(index))
-      handle(index, Atomics.load(this.#thread.words, this.#serialWord(index)));
+    for (let index = stacks.take(this.#head); index !== 0; index = stacks.next(index))
+      handle(index, Atomics.load(this.#thread.words, this.#kinWord(index)));
   }
 
-  #serialWord(index: number): number {
-    return this.#thread.memory.heapWordOf(index) + StandInHeap.word.serial;
+  #kinWord(index: number): number {
+    return this.#thread.memory.heapWordOf(index) + StandInHeap.word.kin;
   }
 }

@@ -1,43 +1,35 @@
 /**
  * Lookups (`actorOn`) that are not answered. Each may turn out to be a twin (twins.ts) of any
- * stand-in with its node and its behaviour, and may hold mail.
+ * stand-in with its node and its behaviour.
  *
- * LOOKUP-1: mail of those stand-ins that is younger than the lookup waits for the answer.
- * LOOKUP-2: a lookup is in a stack of its own before anybody has its reference. The stack of ready
- *   blocks would not do: the actor before it in its block may have left that in a worker's.
- * LOOKUP-3: its block is taken from there before it can be another actor's.
+ * LOOKUP-1: while one holds mail, younger mail of those stand-ins waits.
+ * LOOKUP-2: a lookup is in a stack of its own before anybody has its reference, and is taken from
+ *   there before its block can be another actor's.
  */
-import { ActorBlock, ThreadBlock } from '../layouts.js';
 import type { Serials } from '../serial.js';
 import type { ActorThread } from '../thread.js';
-import { LookupStack } from './lookup-stack.js';
+import { kinOf, LookupStack } from './lookup-stack.js';
 import type { StandIn } from './peer.js';
-import { readRequest } from './request.js';
+import { SerialHeap } from './serial-heap.js';
 
-const { behaviour: BEHAVIOUR } = ActorBlock.plain;
-const { owner: OWNER } = ActorBlock.word;
-
-interface Lookup {
-  readonly serial: number;
-  readonly node: string;
-  readonly behaviour: number;
-  /** Index of the thread that has made it. */
-  readonly maker: number;
-  isOver: boolean;
-  /** They wait for it and for all before it. */
-  readonly delayed: Set<StandIn>;
-  next: Lookup | undefined;
+/** The first message of a lookup. */
+interface Barrier {
+  isLifted: boolean;
 }
 
-/** Of one node and behaviour, in order. The first is not over. */
+/** Of one `kinOf`. */
 interface Line {
-  first: Lookup;
-  last: Lookup;
+  readonly kin: number;
+  lookups: number;
+  /** Barriers, and the stand-ins that wait behind them. On top is a barrier that stands. */
+  readonly heap: SerialHeap<Barrier | StandIn>;
 }
 
 export interface LookupsParts {
   readonly thread: ActorThread;
   readonly serials: Serials;
+  /** Hears of each new one. */
+  readonly onNew: (index: number) => void;
   /** A stand-in may try again. */
   readonly resume: (standIn: StandIn) => void;
 }
@@ -46,76 +38,83 @@ export interface LookupsParts {
 export class Lookups {
   readonly #parts: LookupsParts;
   readonly #stack: LookupStack;
-  readonly #byIndex = new Map<number, Lookup>();
-  /** By node and behaviour. None is empty. */
-  readonly #lines = new Map<string, Map<number, Line>>();
+  readonly #byKin = new Map<number, Line>();
+  /** These two by the index of a lookup's block. */
+  readonly #lines = new Map<number, Line>();
+  readonly #barriers = new Map<number, Barrier>();
 
   constructor(parts: LookupsParts) {
     this.#parts = parts;
     this.#stack = new LookupStack(parts.thread);
   }
 
-  /** Hears of all that have been made. */
-  take(): void {
-    if (!this.#stack.isEmpty) this.#stack.take((index, serial) => this.#add(index, serial));
+  /** True while some may be twins of a stand-in, of all that were made before its present mail. */
+  mayMatch(standIn: StandIn): boolean {
+    return this.#lineOf(standIn) !== undefined;
   }
 
-  /** Mail that a stand-in has now waits from this serial on (LOOKUP-1); undefined if none does. */
-  barrierOf(standIn: StandIn): number | undefined {
-    this.take();
-    return this.#lines.size === 0 ? undefined : this.#lineOf(standIn)?.first.serial;
+  /** A block may have mail. */
+  announced(index: number): void {
+    this.#take();
+    const line = this.#lines.get(index);
+    if (line === undefined || this.#barriers.has(index)) return;
+    const serial = this.#parts.serials.firstAt(index);
+    if (serial === undefined) return;
+    const barrier = { isLifted: false };
+    this.#barriers.set(index, barrier);
+    line.heap.push(barrier, serial);
   }
 
-  /** Resumes a stand-in with a barrier when those are over that there are now. */
-  delay(standIn: StandIn): void {
-    this.#lineOf(standIn)?.last.delayed.add(standIn);
+  /** LOOKUP-1. If true, the stand-in is resumed when its message of that serial need not wait. */
+  delays(standIn: StandIn, serial: number): boolean {
+    const heap = this.#lineOf(standIn)?.heap;
+    if (heap?.top === undefined || serial <= heap.top.serial) return false;
+    heap.push(standIn, serial);
+    return true;
+  }
+
+  /** The first message of a block was taken out. */
+  shortened(index: number): void {
+    this.#lift(index);
+    this.announced(index);
   }
 
   /** A stand-in has its actor, or ends. */
   end(index: number): void {
-    this.take();
-    const lookup = this.#byIndex.get(index);
-    if (lookup === undefined) return;
-    this.#byIndex.delete(index);
-    lookup.isOver = true;
-    const lines = this.#lines.get(lookup.node) as Map<number, Line>; // it was not over
-    const line = lines.get(lookup.behaviour) as Line;
-    let first: Lookup | undefined = line.first;
-    for (; first?.isOver === true; first = first.next)
-      for (const standIn of first.delayed) this.#parts.resume(standIn);
-    if (first !== undefined) line.first = first;
-    else lines.delete(lookup.behaviour);
-    if (lines.size === 0) this.#lines.delete(lookup.node);
+    this.#take();
+    const line = this.#lines.get(index);
+    if (line === undefined) return;
+    this.#lift(index);
+    this.#lines.delete(index);
+    if (--line.lookups === 0) this.#byKin.delete(line.kin);
   }
 
-  /** Ends those whose maker has died before it had published them (SPAWN-1). */
-  endAbandoned(): void {
-    const { thread } = this.#parts;
-    this.take();
-    for (const [index, { maker }] of this.#byIndex) {
-      const dead = thread.mail.threads + maker * (ThreadBlock.size / 4) + ThreadBlock.word.dead;
-      const hasOwner = Atomics.load(thread.words, thread.blockOf(index) + OWNER) !== 0;
-      if (!hasOwner && Atomics.load(thread.words, dead) !== 0) this.end(index);
+  #lift(index: number): void {
+    const [barrier, heap] = [this.#barriers.get(index), this.#lines.get(index)?.heap];
+    if (barrier === undefined || heap === undefined) return;
+    this.#barriers.delete(index);
+    barrier.isLifted = true;
+    for (let item = heap.top?.item; item !== undefined; item = heap.top?.item) {
+      if ('peer' in item) this.#parts.resume(item);
+      else if (!item.isLifted) return;
+      heap.pop();
     }
   }
 
-  #add(index: number, serial: number): void {
-    const { thread, serials } = this.#parts;
-    const block = thread.blockOf(index);
-    const { node, maker } = readRequest(thread, block);
-    const behaviour = thread.words[block + BEHAVIOUR];
-    const lookup: Lookup = {
-      serial: serials.widen(serial),
-      node, behaviour, maker, isOver: false, delayed: new Set(), next: undefined,
-    };
-    this.#byIndex.set(index, lookup);
-    const lines = this.#lines.getOrInsertComputed(node, () => new Map());
-    const line = lines.getOrInsert(behaviour, { first: lookup, last: lookup });
-    if (line.last !== lookup) line.last.next = lookup;
-    line.last = lookup;
+  #lineOf({ peer, behaviour }: StandIn): Line | undefined {
+    this.#take();
+    return this.#byKin.size === 0 ? undefined : this.#byKin.get(kinOf(peer.id, behaviour));
   }
 
-  #lineOf({ peer, behaviour }: StandIn): Line | undefined {
-    return this.#lines.get(peer.id)?.get(behaviour);
+  #take(): void {
+    if (!this.#stack.isEmpty) this.#stack.take((index, kin) => this.#add(index, kin));
+  }
+
+  #add(index: number, kin: number): void {
+    const line =
+      this.#byKin.getOrInsertComputed(kin, () => ({ kin, lookups: 0, heap: new SerialHeap() }));
+    line.lookups += 1;
+    this.#lines.set(index, line);
+    this.#parts.onNew(index);
   }
 }

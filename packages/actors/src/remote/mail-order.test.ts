@@ -10,7 +10,6 @@ import type { Near } from '../fixtures/near-node.js';
 import { pass } from '../fixtures/stepping.js';
 import { ref, u32 } from '../kinds.js';
 import { ActorBlock, ThreadBlock } from '../layouts.js';
-import { NewBlocks } from '../new-blocks.js';
 import { CONTROL_THREAD, reasonNumber } from '../phases.js';
 import { pusherOf } from '../ready-mark.js';
 import type { ActorRefObject } from '../ref-object.js';
@@ -19,14 +18,18 @@ import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedSystem } from '../testing/stepped.js';
 import { workerThread } from '../worker-threads.js';
 import { FrameKind } from './frame.js';
+import { HeldMail } from './held-mail.js';
 import { Lookups } from './lookups.js';
+import { MailOrder } from './mail-order.js';
 import type { StandIn } from './peer.js';
+import { SWEEP_MS } from './remote-asks.js';
 import { requestActor } from './request.js';
 import { StandIns } from './stand-ins.js';
 import { Twins } from './twins.js';
 
 type TotalRef = ActorRef<typeof Total>;
 
+const WORKER = workerThread(0, 1);
 const got: number[][] = [];
 
 export const Diary = actor(import.meta.url, 'Diary', {
@@ -54,12 +57,6 @@ export const Room = actor(import.meta.url, 'Room', {
   receive: { knock: () => undefined },
 });
 
-export const Seeker = actor(import.meta.url, 'Seeker', {
-  state: {},
-  messages: { seek: {} },
-  receive: { seek: (self) => void self.actorOn('far', 'total', Total) },
-});
-
 const sums = ({ link }: Near): readonly number[] =>
   link.sent.filter(({ kind }) => kind === FrameKind.tell).map(({ payload }) => payload[0]);
 
@@ -83,12 +80,30 @@ async function twins(node: Near, count: number): Promise<readonly TotalRef[]> {
 
 /** Lets the main thread go on when the control thread is about to send its next message. */
 function duringBatch(send: () => void): void {
-  const late = vi.spyOn(Twins.prototype, 'next').mockImplementationOnce(function (this: Twins, of) {
+  const late = vi.spyOn(MailOrder.prototype, 'isFree');
+  late.mockImplementationOnce(function (this: MailOrder, standIn) {
     send();
-    return this.next(of);
+    return this.isFree(standIn);
   });
   onTestFinished(() => late.mockRestore());
 }
+
+async function goOn({ system }: Near, ms = 200): Promise<void> {
+  for (let passed = 0; passed < ms; passed += 10) {
+    await system.settle();
+    await system.time.run(10);
+  }
+}
+
+const indexOf = (one: ActorRef): number => indexOfId((one as ActorRefObject).low);
+
+/** Marks a block as if the worker had pushed it to the stack of a thread. */
+function mark({ system: { main } }: Near, index: number, stack: number): void {
+  main.words[main.blockOf(index) + ActorBlock.word.ready] = pusherOf(WORKER, 0) + stack;
+}
+
+const suspect = ({ link }: Near): void =>
+  link.handler?.changed({ id: 'far', number: FAR, state: 'suspect' });
 
 /** A reference that is in use, and a lookup whose mail lies between two of its messages. */
 async function behindLookup(node = near()) {
@@ -138,22 +153,64 @@ test('TWINS-1: and so it does after a pause', async () => {
   expect(sums(node)).toEqual([0, 1, 2, 3]);
 });
 
-test('TWINS-2: mail comes first that another sender is yet to announce', async () => {
+test('MAIL-ORDER-1: mail comes first that another sender is yet to announce', async () => {
   const node = near();
   const [one, other] = await twins(node, 2);
-  const { words, mail } = node.system.main;
-  const index = indexOfId((one as ActorRef as ActorRefObject).low);
-  const ready = node.system.main.blockOf(index) + ActorBlock.word.ready;
-  words[ready] = pusherOf(workerThread(0, 1), 0);
-  node.system.workers[0].thread.mail.notices.enter(index);
+  mark(node, indexOf(one), CONTROL_THREAD);
+  node.system.workers[0].thread.mail.notices.enter(indexOf(one));
   one.tell.add({ by: 1 });
-  expect(mail.notices.hasReady).toBe(false);
   other.tell.add({ by: 2 });
   await node.system.settle();
   expect(sums(node)).toEqual([1, 2]);
 });
 
-test('TWINS-2: and mail that is announced when a batch is under way', async () => {
+test('MAIL-ORDER-2: and mail that a worker has died over announcing', async () => {
+  const behaviours = [Total];
+  const threads = new MortalWorkers({ behaviours, onWake: () => undefined });
+  const node = near({ behaviours, threads, onWake: () => undefined });
+  const { system } = node;
+  const { words, mail } = system.main;
+  const sendActor = mail.threads + WORKER * (ThreadBlock.size / 4) + ThreadBlock.word.sendActor;
+  const [one, other] = await twins(node, 2);
+  const [worker] = threads.of(system);
+  for (let step = 0; step < 3; step++) await Promise.resolve(worker.step());
+  mark(node, indexOf(one), CONTROL_THREAD);
+  words[sendActor] = indexOf(one);
+  await worker.terminate();
+  worker.step();
+  await system.settle();
+  words[sendActor] = 0; // as its successor does
+  one.tell.add({ by: 1 });
+  other.tell.add({ by: 2 });
+  await system.settle();
+  expect(sums(node)).toEqual([1, 2]);
+});
+
+test.each([0, 1])('MAIL-ORDER-2: and that of twin %i in the stack of a worker', async (n) => {
+  const node = near();
+  const all = [await standIn(node, 1), node.system.actorOn('far', 'total', Total)];
+  await node.system.settle();
+  mark(node, indexOf(all[n]), WORKER);
+  await answer(node, lookups(node)[0]);
+  for (const by of [1, 3]) {
+    all[n].tell.add({ by });
+    all[1 - n].tell.add({ by: by + 1 });
+    await node.system.settle();
+  }
+  expect(sums(node)).toEqual([1, 2, 3, 4]);
+});
+
+test('MAIL-ORDER-2: mail waits for a lookup whose block is in the stack of a worker', async () => {
+  const node = near();
+  const known = await standIn(node, 1);
+  mark(node, indexOf(known) + 1, WORKER);
+  node.system.actorOn('far', 'total', Total).tell.add({ by: 1 });
+  known.tell.add({ by: 2 });
+  await node.system.settle();
+  expect([lookups(node), sums(node)]).toEqual([[], []]);
+});
+
+test('MAIL-ORDER-1: mail comes first that is announced when a batch is under way', async () => {
   const node = near();
   const [one, other] = await twins(node, 2);
   duringBatch(() => {
@@ -165,7 +222,7 @@ test('TWINS-2: and mail that is announced when a batch is under way', async () =
   expect(sums(node)).toEqual([1, 2, 3]);
 });
 
-test('TWINS-2: twins without mail cost nothing', async () => {
+test('MAIL-ORDER-1: twins without mail cost nothing', async () => {
   const node = near();
   const [one] = await twins(node, 500);
   const looks = vi.spyOn(Twins.prototype, 'announced');
@@ -194,25 +251,24 @@ test('TWINS-1: a twin whose mail another has sent has room again for who waits',
   expect(mail.roomOf(low, high)).toBe(room);
 });
 
-test('OUTGOING-3: the signal to a twin leaves before the mail that came after it', async () => {
+test('TWINS-2: the signal to a twin leaves before later mail through another', async () => {
   const node = near();
   const [one, other] = await twins(node, 2);
   duringBatch(() => {
     node.system.exit(other, 'shutdown');
-    other.tell.add({ by: 2 });
-    one.tell.add({ by: 3 });
+    one.tell.note('after');
   });
   one.tell.add({ by: 1 });
   await node.system.settle();
-  const { tell, signal } = FrameKind;
-  expect(node.link.sent.map(({ kind }) => kind)).toEqual([tell, signal, tell, tell]);
+  const kinds = node.link.sent.map(({ kind }) => kind);
+  expect(kinds.slice(kinds.indexOf(FrameKind.signal)).at(-1)).toBe(FrameKind.tell);
 });
 
 test('the reference to a key is no twin of its actor, and waits for no lookup', async () => {
   const nodes = steppedCluster(['a', 'b', 'c'], { behaviours: [Room], workers: 1 });
   const [a, b, c] = [nodes.system('a'), nodes.system('b'), nodes.system('c')];
   const joins = vi.spyOn(Twins.prototype, 'join');
-  const delays = vi.spyOn(Lookups.prototype, 'delay');
+  const delays = vi.spyOn(HeldMail.prototype, 'delay');
   onTestFinished(() => void vi.restoreAllMocks());
   const knock = async (system: SteppedSystem): Promise<ActorRef> => {
     const room = system.sharded('rooms', Room, { hosts: system === b }).of('hall');
@@ -226,6 +282,7 @@ test('the reference to a key is no twin of its actor, and waits for no lookup', 
   await nodes.settle();
   const keys = [await knock(a), await knock(c)];
   const after = c.actorOn('b', 'hall', Room);
+  after.tell.knock();
   await knock(c);
   expect([before, after, ...keys].map((one) => one.id)).toEqual([id, id, id, id]);
   expect([joins.mock.calls, delays.mock.calls]).toEqual([[], []]);
@@ -235,36 +292,31 @@ test('LOOKUP-2: mail waits for a lookup that is made when a batch is under way',
   const node = near();
   const known = await standIn(node, 1);
   duringBatch(() => {
-    node.system.actorOn('far', 'total', Total);
-    known.tell.add({ by: 2 });
+    node.system.actorOn('far', 'total', Total).tell.add({ by: 2 });
+    known.tell.add({ by: 3 });
   });
   known.tell.add({ by: 1 });
   await node.system.settle();
   expect(sums(node)).toEqual([1]);
 });
 
-test('LOOKUP-3: one ends that was not heard of yet, and at a death only the abandoned', () => {
+test('LOOKUP-2: one ends that was not heard of yet', () => {
   const thread = near().system.main;
-  const { words, mail } = thread;
-  const all = new Lookups({ thread, serials: new Serials(mail), resume: () => undefined });
-  const lookUp = () => indexOfId(requestActor(thread, Total, { node: 'far', name: 'total' }).low);
+  const nothing = (): void => undefined;
+  const serials = new Serials(thread.mail);
+  const all = new Lookups({ thread, serials, onNew: nothing, resume: nothing });
   const known = { peer: { id: 'far' }, behaviour: thread.programFor(Total) } as StandIn;
+  const lookUp = (): number => indexOf(requestActor(thread, Total, { node: 'far', name: 'total' }));
   all.end(lookUp());
-  expect(all.barrierOf(known)).toBeUndefined();
-  const owner = thread.blockOf(lookUp()) + ActorBlock.word.owner;
-  const barriers = [[CONTROL_THREAD, 1], [0, 0], [0, 1]].map(([published, isDead]) => {
-    words[owner] = published;
-    words[mail.threadBlock + ThreadBlock.word.dead] = isDead;
-    all.endAbandoned();
-    return all.barrierOf(known);
-  });
-  expect(barriers).toEqual([1, 1, undefined]);
+  expect(all.mayMatch(known)).toBe(false);
+  lookUp();
+  expect(all.mayMatch(known)).toBe(true);
 });
 
-test('LOOKUP-1: mail waits for an older lookup, and not for a younger one', async () => {
+test('LOOKUP-1: mail waits for older mail in a lookup, and for no other', async () => {
   const { node, number } = await behindLookup();
   expect(sums(node)).toEqual([1]);
-  node.system.actorOn('far', 'total', Total);
+  node.system.actorOn('far', 'total', Total).tell.add({ by: 4 });
   await answer(node, number);
   expect(sums(node)).toEqual([1, 2, 3]);
 });
@@ -287,88 +339,66 @@ test('LOOKUP-1: it goes on when the lookup finds nobody', async () => {
   expect(sums(node)).toEqual([1, 3]);
 });
 
-test('LOOKUP-1: it waits for no spawn, no other node and no other behaviour', async () => {
+test('LOOKUP-1: not for one without mail, a spawn, another node or behaviour', async () => {
   const node = near({ behaviours: [Total, Diary] });
   const known = await standIn(node, 1);
-  node.system.spawnOn('far', Total);
-  node.system.actorOn('elsewhere', 'total', Total);
-  node.system.actorOn('far', 'diary', Diary);
-  known.tell.add({ by: 1 });
+  node.system.actorOn('far', 'total', Total);
+  node.system.spawnOn('far', Total).tell.add({ by: 1 });
+  node.system.actorOn('elsewhere', 'total', Total).tell.add({ by: 2 });
+  node.system.actorOn('far', 'diary', Diary).tell.note({ sender: 0, n: 0 });
+  known.tell.add({ by: 3 });
   await node.system.settle();
-  expect(sums(node)).toEqual([1]);
+  expect(sums(node)).toEqual([3]);
 });
 
-test('LOOKUP-2: it waits for one that has not been announced as ready', async () => {
+test('LOOKUP-1: nor for an ask in it that has failed', async () => {
   const node = near();
   const known = await standIn(node, 1);
-  const { notices } = node.system.main.mail;
-  vi.spyOn(notices, 'announce').mockImplementationOnce(() => undefined);
-  node.system.actorOn('far', 'total', Total);
+  suspect(node);
+  const lookup = node.system.actorOn('far', 'total', Total);
+  lookup.ask.get().catch(() => undefined);
   known.tell.add({ by: 1 });
-  await node.system.settle();
-  expect([lookups(node), sums(node)]).toEqual([[], []]);
-});
-
-test('LOOKUP-3: it does not wait for one whose worker died before it was published', async () => {
-  const behaviours = [Total, Seeker];
-  const threads = new MortalWorkers({ behaviours, onWake: () => undefined });
-  const node = near({ behaviours, threads, onWake: () => undefined });
-  const { system } = node;
-  const goOn = async (): Promise<void> => {
-    for (let round = 0; round < 40; round++) {
-      for (const end of [...threads.of(system), ...system.ends]) if (end.hasWork) end.step();
-      threads.of(system);
-      await system.time.run(10);
-    }
-  };
-  const known = system.spawnOn('far', Total);
-  const seeker = system.spawn(0, Seeker);
-  await goOn();
-  node.link.receive(FrameKind.found, { ...far(1), number: node.link.last(FrameKind.spawn).number });
-  const [worker] = threads.of(system);
-  const death = vi.spyOn(NewBlocks.prototype, 'publish').mockImplementationOnce(() => {
-    worker.dieNow();
-    return known as ActorRef as ActorRefObject;
-  });
-  onTestFinished(() => death.mockRestore());
-  seeker.tell.seek();
-  worker.step();
-  worker.bury();
-  known.tell.add({ by: 1 });
-  for (const end of system.ends) if (end.hasWork) end.step();
+  lookup.tell.add({ by: 2 });
+  known.tell.add({ by: 3 });
+  await goOn(node);
   expect(sums(node)).toEqual([]);
-  await goOn();
+  await goOn(node, SWEEP_MS);
   expect(sums(node)).toEqual([1]);
 });
 
-test('OUTGOING-4: an ask behind a lookup fails when the node falls silent', async () => {
+test('EXCHANGE-1: an ask behind a lookup fails when the node falls silent', async () => {
   const node = near();
   const known = await standIn(node, 1);
-  node.system.actorOn('far', 'total', Total);
+  node.system.actorOn('far', 'total', Total).tell.add({ by: 1 });
   const asked = known.ask.get();
   await node.system.settle();
-  node.link.handler?.changed({ id: 'far', number: FAR, state: 'suspect' });
+  suspect(node);
   await expect(settled(node.system, asked)).rejects.toMatchObject({ code: 'ACTORS_UNREACHABLE' });
 });
 
 test('a node stops only after the mail that a lookup has held back', async () => {
-  const node = near();
-  const known = await standIn(node, 1);
+  const { node, number } = await behindLookup();
   const close = vi.spyOn(node.link, 'close');
-  const goOn = async (): Promise<void> => {
-    for (let round = 0; round < 20; round++) {
-      await node.system.settle();
-      await node.system.time.run(10);
-    }
-  };
-  node.system.actorOn('far', 'total', Total);
-  known.tell.add({ by: 1 });
   node.system.stop();
-  await goOn();
+  await goOn(node, 1_500);
   expect(close).not.toHaveBeenCalled();
-  await answer(node, lookups(node)[0], 2);
-  await goOn();
-  expect([sums(node), close.mock.calls.length]).toEqual([[1], 1]);
+  await answer(node, number);
+  await goOn(node);
+  expect([sums(node), close.mock.calls.length]).toEqual([[1, 3], 1]);
+});
+
+test('DRAIN-1: and leaves only after it, also if the other is silent for a while', async () => {
+  const { node, number } = await behindLookup();
+  const leave = vi.spyOn(node.link, 'leave');
+  suspect(node);
+  void node.system.leave();
+  await goOn(node, 500);
+  node.link.handler?.changed({ id: 'far', number: FAR, state: 'alive' });
+  await goOn(node);
+  expect(leave).not.toHaveBeenCalled();
+  await answer(node, number);
+  await goOn(node);
+  expect([sums(node), leave.mock.calls.length]).toEqual([[1, 2, 3], 1]);
 });
 
 test('OUTGOING-4: senders that move keep their order, whichever thread goes on', async () => {

@@ -5,7 +5,6 @@ import type { ActorThread } from '../thread.js';
 import type { ClusterActors } from './cluster-actors.js';
 import type { Destinations } from './destinations.js';
 import type { Peer, StandIn } from './peer.js';
-import { readRequest } from './request.js';
 import type { ActorRequest } from './request.js';
 import type { Requests } from './requests.js';
 import type { Shapes } from './shapes.js';
@@ -37,10 +36,9 @@ export class NewStandIns {
 
   /** Takes care of a block. Undefined if its stand-in has ended at once. */
   begin(block: number): StandIn | undefined {
-    const { thread, self, standIns, destinations } = this.#parts;
-    const { words } = thread;
+    const { thread: { words }, self, standIns, requests, destinations } = this.#parts;
     const id = { low: words[block + idLow], high: words[block + idHigh] };
-    const request = readRequest(thread, block);
+    const request = requests.read(block);
     if (request.node === '') return this.#wantOfCluster(id, request);
     const peer = destinations.find(request);
     const standIn = standIns.adopt(peer ?? self, id);

@@ -7,7 +7,7 @@
  * OUTGOING-2: what cannot be sent, and an answer that cannot be taken, fail that message alone.
  * OUTGOING-3: a signal to a stand-in, as that of a link, leaves before the mail that came after it.
  * OUTGOING-4: a sender's mail for one actor leaves in its order, also through several stand-ins
- *   (twins.ts, lookups.ts). An ask that fails since its node is silent waits for no lookup.
+ *   (mail-order.ts).
  */
 import type { MessageShape } from '../behaviour-shape.js';
 import { ActorsError, textOf } from '../errors.js';
@@ -16,7 +16,6 @@ import { ActorBlock, MessageSlot } from '../layouts.js';
 import { INLINE_BYTES } from '../limits.js';
 import { HOLDS_REFS, RETURNED_MESSAGE } from '../phases.js';
 import { answerRequest, refuseRequest } from '../reply.js';
-import { Serials } from '../serial.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { payloadBytes } from '../value-message.js';
@@ -29,7 +28,7 @@ import { FrameKind } from './frame.js';
 import type { Frame } from './frame.js';
 import { HeldMail } from './held-mail.js';
 import type { Letters } from './letters.js';
-import { Lookups } from './lookups.js';
+import { MailOrder } from './mail-order.js';
 import type { Peer, StandIn } from './peer.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 import { RemoteAsks } from './remote-asks.js';
@@ -37,7 +36,6 @@ import { sendRepeats } from './repeats.js';
 import type { Shapes } from './shapes.js';
 import { setHandedOut } from './stand-in-marks.js';
 import type { StandIns } from './stand-ins.js';
-import { Twins } from './twins.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const { message: MESSAGE, toLow: TO_LOW, toHigh: TO_HIGH, askThread: ASK_THREAD } =
@@ -63,11 +61,9 @@ export interface OutgoingParts {
 export class OutgoingMail {
   readonly asks: RemoteAsks;
   readonly held: HeldMail = new HeldMail();
-  readonly twins: Twins;
-  readonly lookups: Lookups;
+  readonly order: MailOrder;
   readonly #thread: ActorThread;
   readonly #standIns: StandIns;
-  readonly #serials: Serials;
   readonly #border: Border;
   readonly #shapes: Shapes;
   readonly #letters: Letters;
@@ -81,9 +77,7 @@ export class OutgoingMail {
     { thread, border, shapes, attachments, cargo }: MailParts,
     { letters, standIns, ready, look }: OutgoingParts,
   ) {
-    const serials = (this.#serials = new Serials(thread.mail));
-    this.twins = new Twins({ thread, serials, standIns, ready });
-    this.lookups = new Lookups({ thread, serials, resume: (one) => this.held.resume(one) });
+    this.order = new MailOrder({ thread, border, standIns, ready, look, held: this.held });
     this.#standIns = standIns;
     this.#look = look;
     this.asks = new RemoteAsks(thread);
@@ -99,7 +93,6 @@ export class OutgoingMail {
   step(): boolean {
     let hasCalled = false;
     const standIns = this.#standIns;
-    this.lookups.take();
     const { runQueue } = this.#thread.mail;
     if (this.held.isDue) for (const standIn of this.held.release(STEP_BATCHES)) {
       if (this.#ship(standIn) && standIns.callWaiter(standIn)) hasCalled = true;
@@ -128,46 +121,26 @@ export class OutgoingMail {
     if (this.held.hold(standIn)) return false;
     const block = this.#thread.blockOf(standIn.index);
     let bytes = 0;
-    let isDelayed = false;
+    let next: StandIn | undefined = standIn;
     for (this.#left = BATCH.messages; this.#left > 0 && bytes < BATCH.bytes; this.#left--) {
       if (words[block + mailboxHead] === 0 && words[block + remoteStack] !== 0) mail.refill(block);
       if (mail.notices.hasSignals(block)) this.#look(standIn.index);
       if (words[block + mailboxHead] === 0) break;
-      const next = this.twins.next(standIn);
-      const barrier = this.#barrierOf(next);
-      isDelayed = barrier !== undefined && this.#isBehind(next, barrier);
-      if (isDelayed) break;
-      if (next !== standIn) bytes += this.#shipFirstOfTwin(next, actor);
-      else bytes += this.#shipFirst(next, actor, barrier === undefined && next.merge === undefined);
+      const isFree = this.order.isFree(standIn);
+      next = isFree ? standIn : this.order.next(standIn);
+      if (next === undefined) break;
+      if (next === standIn) bytes += this.#shipFirst(next, actor, isFree);
+      else bytes += this.#shipFirstOfTwin(next, actor);
     }
     mail.returnCredits(block);
-    if (isDelayed) {
-      this.held.delay(standIn);
-      this.lookups.delay(standIn);
-    } else mail.reschedule(standIn.index, block);
+    if (next !== undefined) mail.reschedule(standIn.index, block);
     return true;
-  }
-
-  #barrierOf(standIn: StandIn): number | undefined {
-    const barrier = this.lookups.barrierOf(standIn);
-    return barrier === undefined || this.#border.follows(standIn) ? undefined : barrier;
-  }
-
-  /** True if the first message of a stand-in has to wait (OUTGOING-4). */
-  #isBehind({ index, peer }: StandIn, barrier: number): boolean {
-    const thread = this.#thread;
-    const slot = thread.words[thread.blockOf(index) + mailboxHead];
-    const isAsk = thread.words[thread.payloadWord(slot) - INLINE_WORD + ASK_THREAD] !== 0;
-    return this.#serials.of(slot) > barrier && !(isAsk && peer.state === 'suspect');
   }
 
   /** A twin that is emptied before its look gets no turn of its own. */
   #shipFirstOfTwin(twin: StandIn, actor: IdWords): number {
-    const { mail } = this.#thread;
-    const block = this.#thread.blockOf(twin.index);
-    if (mail.notices.hasSignals(block)) this.#look(twin.index);
     const bytes = this.#shipFirst(twin, actor, false);
-    mail.returnCredits(block);
+    this.#thread.mail.returnCredits(this.#thread.blockOf(twin.index));
     this.#standIns.callWaiter(twin);
     return bytes;
   }

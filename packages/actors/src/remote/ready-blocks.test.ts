@@ -41,9 +41,8 @@ const Heir = actor(import.meta.url, 'Heir', {
 
 const node = (): Near => near({ behaviours: [Total, Linker, Heir], maxActors: 4 * LOOKS_MAX });
 
-/** Of another behaviour than `standIn` has, whose mail would wait for the answers (LOOKUP-1). */
-function burst({ system }: Near, count: number): readonly ActorRef[] {
-  return Array.from({ length: count }, (_, n) => system.actorOn('far', `t${n}`, Heir));
+function burst({ system }: Near, count: number): readonly ActorRef<typeof Total>[] {
+  return Array.from({ length: count }, (_, n) => system.actorOn('far', `t${n}`, Total));
 }
 
 /** One step of the control thread. */
@@ -236,7 +235,7 @@ test('BORDER-6: also a stand-in whose block is still in the stack of a worker', 
   const next = system.spawn(0, Total).id.index + 1;
   const mark = system.main.blockOf(next) + ActorBlock.word.ready;
   words[mark] = mail.notices.pusher + FIRST_WORKER_THREAD;
-  const who = system.actorOn('far', 'late', Heir);
+  const who = system.actorOn('far', 'late', Total);
   expect(who.id.index).toBe(next);
   known.tell.friend({ who });
   await system.settle();

@@ -17,7 +17,7 @@ import type { ActorThread } from '../thread.js';
 import type { Peer, StandIn } from './peer.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
-const REPLY_SLOT = MessageSlot.plain.replySlot;
+const { askThread: ASK_THREAD, replySlot: REPLY_SLOT } = MessageSlot.plain;
 /** Askers have their own timers; this one gives slots back. */
 export const SWEEP_MS = 1_000;
 
@@ -97,6 +97,11 @@ export class RemoteAsks {
       if (this.#byNumber.size > 0) this.#arm();
     });
   }
+}
+
+/** True of a slot with one. */
+export function isAsk(thread: ActorThread, slot: number): boolean {
+  return thread.words[thread.payloadWord(slot) - INLINE_WORD + ASK_THREAD] !== 0;
 }
 
 /** The time that remains to the ask in a slot. */

@@ -5,14 +5,13 @@
 import { indexOfId } from '../actor-id.js';
 import type { AnyBehaviour, SpawnOptions } from '../contract/behaviour.js';
 import { ActorsError } from '../errors.js';
-import { ActorBlock } from '../layouts.js';
 import { nameKey } from '../names-key.js';
 import { CONTROL_THREAD } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { imageOf, placeActor } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { ownNode } from './id.js';
-import { LookupStack } from './lookup-stack.js';
+import { kinOf, LookupStack } from './lookup-stack.js';
 import { setHandedOut } from './stand-in-marks.js';
 
 /** What a stand-in asks of its node. */
@@ -56,7 +55,6 @@ export function clusterKey(scope: 'singleton' | 'tree' | 'child' | 'name', name:
 /** In the place of a node's id. */
 export const LEAST_LOADED = 'leastLoaded';
 
-const { argsBlock, argsBytes } = ActorBlock.plain;
 const NOTHING = new Uint8Array(0);
 const NODE_ID_LENGTH_MAX = 128;
 
@@ -92,24 +90,19 @@ export function requestActor(
     holdsRefs: thread.refsEncoded !== before,
   };
   const bytes = thread.encode(request, () => `a request to ${follows ?? `node ${node}`}`);
+  const program = thread.programFor(behaviour);
   const { low, high } = placeActor(
     thread,
-    { behaviour: thread.programFor(behaviour), stateBytes: 0, bytes },
+    { behaviour: program, stateBytes: 0, bytes },
     {
       placement: { thread: CONTROL_THREAD, isPinned: true }, restartType: 0, parent: 0,
       beforeStart(id) {
         setHandedOut(thread, id.low, false);
-        if (isLookup) new LookupStack(thread).push(indexOfId(id.low));
+        if (isLookup) new LookupStack(thread).push(indexOfId(id.low), kinOf(node, program));
       },
     },
   );
   return thread.makeRef(low, high);
-}
-
-/** The request in the block of a stand-in whose actor was never known. */
-export function readRequest({ words, heap, codec }: ActorThread, block: number): ActorRequest {
-  const bytes = heap.load(words[block + argsBlock], words[block + argsBytes]);
-  return codec.decode(bytes) as ActorRequest; // `requestActor` has encoded it
 }
 
 /** A `spawn` that names a node or a device. @throws ActorsError as `requestActor` does */

@@ -10,6 +10,7 @@
  */
 import type { ExitReason } from '../contract/behaviour.js';
 import { ActorsError, textOf } from '../errors.js';
+import { ActorBlock } from '../layouts.js';
 import { reasonNumber, Signal } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
 import { placeActor } from '../spawn.js';
@@ -26,6 +27,8 @@ import type { ActorRequest } from './request.js';
 import type { Shapes } from './shapes.js';
 import type { Tethers } from './tethers.js';
 import type { Watches } from './watches.js';
+
+const { argsBlock, argsBytes } = ActorBlock.plain;
 
 export interface RequestsParts {
   readonly thread: ActorThread;
@@ -50,6 +53,13 @@ export class Requests {
 
   constructor(parts: RequestsParts) {
     this.#parts = parts;
+  }
+
+  /** The request in a new stand-in's block. */
+  read(block: number): ActorRequest {
+    const { words, heap, codec } = this.#parts.thread;
+    const bytes = heap.load(words[block + argsBlock], words[block + argsBytes]);
+    return codec.decode(bytes) as ActorRequest; // `requestActor` has encoded it
   }
 
   /** Asks the node. @returns why it cannot be asked, if it cannot */

@@ -7,15 +7,13 @@
  *   fails. That of a name or a key waits on, since another node may come to have it.
  */
 import type { Timer } from '@ganglion/runtime/contract';
-import { ActorBlock, MessageSlot } from '../layouts.js';
+import { ActorBlock } from '../layouts.js';
 import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
 import type { StandIn } from './peer.js';
-import { expire, failUnreachable, msLeftTo, SWEEP_MS } from './remote-asks.js';
+import { expire, failUnreachable, isAsk, msLeftTo, SWEEP_MS } from './remote-asks.js';
 import type { StandIns } from './stand-ins.js';
 
-const INLINE_WORD = MessageSlot.offset.inline / 4;
-const { askThread } = MessageSlot.plain;
 const { mailboxHead } = ActorBlock.plain;
 /** Of a sweep, so that heartbeats go on (ACTORS-T1): its looks at mail, and the pause after it. */
 const SLICE = Object.freeze({ looks: 500, pauseMs: 1 });
@@ -25,11 +23,16 @@ export class WaitingAsks {
   readonly #thread: ActorThread;
   readonly #standIns: StandIns;
   readonly #border: Border;
+  readonly #shortened: (index: number) => void;
   /** For the next sweep. */
   readonly #watched = new Set<StandIn>();
   #timer: Timer | undefined;
 
-  constructor(thread: ActorThread, standIns: StandIns, border: Border) {
+  /** @param shortened a stand-in has lost its first message */
+  constructor(
+    thread: ActorThread, standIns: StandIns, border: Border, shortened: (index: number) => void,
+  ) {
+    this.#shortened = shortened;
     this.#thread = thread;
     this.#standIns = standIns;
     this.#border = border;
@@ -75,7 +78,7 @@ export class WaitingAsks {
     const block = thread.blockOf(standIn.index);
     mail.refill(block);
     const slot = words[block + mailboxHead];
-    if (slot === 0 || words[thread.payloadWord(slot) - INLINE_WORD + askThread] === 0) return false;
+    if (slot === 0 || !isAsk(thread, slot)) return false;
     if (msLeftTo(thread, slot) <= 0) expire(thread, mail.take(block), 'notDelivered');
     else if (standIn.peer.state === 'suspect' && !this.#border.follows(standIn))
       failUnreachable(thread, mail.take(block), standIn.peer, 'notDelivered');
@@ -85,6 +88,7 @@ export class WaitingAsks {
     }
     mail.returnCredits(block);
     this.#standIns.callWaiter(standIn);
+    this.#shortened(standIn.index);
     return true;
   }
 }

@@ -46,12 +46,11 @@ export class Serials {
     return this.#next;
   }
 
-  /** Of the first message of a stand-in, published or not, which is in its list then. */
+  /** Of the first message of a stand-in, which is in its list then. */
   firstAt(index: number): number | undefined {
     const mail = this.#mail;
     const { words, slotBase } = mail;
     const block = mail.blocks + index * BLOCK_WORDS;
-    if (mail.atomics.load(block + OWNER) !== CONTROL_THREAD) return undefined;
     if (words[block + HEAD] === 0) mail.refill(block);
     const slot = words[block + HEAD];
     if (slot === 0) return undefined;

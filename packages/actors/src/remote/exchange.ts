@@ -95,8 +95,7 @@ export class Exchange {
     const peers = (this.#peers = new Peers(seat, thread.timers, () => this.#looks.request()));
     const standIns = (this.#standIns = new StandIns(thread, (one) => this.#bonds.look(one)));
     const look = (index: number): void => this.#look(index);
-    const heard = (index: number): void => this.#outgoing.order.announced(index);
-    const ready = (this.#ready = new ReadyBlocks({ thread, standIns, look, heard }));
+    const ready = (this.#ready = new ReadyBlocks(thread, standIns, look));
     const border = (this.#border = this.#makeBorder());
     this.#waitingAsks = new WaitingAsks(thread, standIns, border, (at) => this.#shortened(at));
     const shapes = new Shapes(thread.directory);
@@ -316,6 +315,7 @@ export class Exchange {
     }
     if ((bits & EXITS) !== 0) this.#standIns.signal(standIn, bits & EXITS);
     if (words[block + plain.scheduled] === 0 && mail.hasMail(block)) mail.schedule(index, block);
+    this.#outgoing.order.announced(standIn);
     this.#seekActor(standIn);
   }
 

@@ -48,6 +48,11 @@ export class Lookups {
     this.#stack = new LookupStack(parts.thread);
   }
 
+  /** Hears of all that have been made. */
+  take(): void {
+    if (!this.#stack.isEmpty) this.#stack.take((index, kin) => this.#add(index, kin));
+  }
+
   /** True while some may be twins of a stand-in, of all that were made before its present mail. */
   mayMatch(standIn: StandIn): boolean {
     return this.#lineOf(standIn) !== undefined;
@@ -55,7 +60,7 @@ export class Lookups {
 
   /** A block may have mail. */
   announced(index: number): void {
-    this.#take();
+    this.take();
     const line = this.#lines.get(index);
     if (line === undefined || this.#barriers.has(index)) return;
     const serial = this.#parts.serials.firstAt(index);
@@ -81,7 +86,7 @@ export class Lookups {
 
   /** A stand-in has its actor, or ends. */
   end(index: number): void {
-    this.#take();
+    this.take();
     const line = this.#lines.get(index);
     if (line === undefined) return;
     this.#lift(index);
@@ -102,12 +107,8 @@ export class Lookups {
   }
 
   #lineOf({ peer, behaviour }: StandIn): Line | undefined {
-    this.#take();
+    this.take();
     return this.#byKin.size === 0 ? undefined : this.#byKin.get(kinOf(peer.id, behaviour));
-  }
-
-  #take(): void {
-    if (!this.#stack.isEmpty) this.#stack.take((index, kin) => this.#add(index, kin));
   }
 
   #add(index: number, kin: number): void {

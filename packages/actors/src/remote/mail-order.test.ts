@@ -5,7 +5,7 @@ import { idLow, indexOfId } from '../actor-id.js';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { MortalWorkers } from '../fixtures/mortal-workers.js';
-import { FAR, far, near, settled, standIn, Total } from '../fixtures/near-node.js';
+import { FAR, far, near, settled, standIn, stepControl, Total } from '../fixtures/near-node.js';
 import type { Near } from '../fixtures/near-node.js';
 import { pass } from '../fixtures/stepping.js';
 import { ref, u32 } from '../kinds.js';
@@ -22,6 +22,7 @@ import { HeldMail } from './held-mail.js';
 import { Lookups } from './lookups.js';
 import { MailOrder } from './mail-order.js';
 import type { StandIn } from './peer.js';
+import { LOOKS_MAX } from './ready-blocks.js';
 import { SWEEP_MS } from './remote-asks.js';
 import { requestActor } from './request.js';
 import { StandIns } from './stand-ins.js';
@@ -200,14 +201,15 @@ test.each([0, 1])('MAIL-ORDER-2: and that of twin %i in the stack of a worker', 
   expect(sums(node)).toEqual([1, 2, 3, 4]);
 });
 
-test('MAIL-ORDER-2: mail waits for a lookup whose block is in the stack of a worker', async () => {
+test('MAIL-ORDER-2: and that of a lookup whose block is there', async () => {
   const node = near();
   const known = await standIn(node, 1);
   mark(node, indexOf(known) + 1, WORKER);
   node.system.actorOn('far', 'total', Total).tell.add({ by: 1 });
   known.tell.add({ by: 2 });
   await node.system.settle();
-  expect([lookups(node), sums(node)]).toEqual([[], []]);
+  await answer(node, lookups(node)[0]);
+  expect(sums(node)).toEqual([1, 2]);
 });
 
 test('MAIL-ORDER-1: mail comes first that is announced when a batch is under way', async () => {
@@ -220,6 +222,20 @@ test('MAIL-ORDER-1: mail comes first that is announced when a batch is under way
   one.tell.add({ by: 1 });
   await node.system.settle();
   expect(sums(node)).toEqual([1, 2, 3]);
+});
+
+test('MAIL-ORDER-1, READY-1: a step hears of a part of a burst of lookups', async () => {
+  const node = near({ maxActors: 5 * LOOKS_MAX });
+  const known = await standIn(node, 1);
+  const heard = vi.spyOn(Lookups.prototype, 'announced');
+  onTestFinished(() => heard.mockRestore());
+  known.tell.add({ by: 1 });
+  for (let n = 0; n < 4 * LOOKS_MAX; n++)
+    node.system.actorOn('far', 'total', Total).tell.add({ by: 2 });
+  stepControl(node);
+  expect(heard).toHaveBeenCalledTimes(LOOKS_MAX);
+  await node.system.settle();
+  expect(sums(node)).toEqual([1]);
 });
 
 test('MAIL-ORDER-1: twins without mail cost nothing', async () => {
@@ -251,7 +267,7 @@ test('TWINS-1: a twin whose mail another has sent has room again for who waits',
   expect(mail.roomOf(low, high)).toBe(room);
 });
 
-test('TWINS-2: the signal to a twin leaves before later mail through another', async () => {
+test('MAIL-ORDER-1: the signal to a twin leaves before later mail through another', async () => {
   const node = near();
   const [one, other] = await twins(node, 2);
   duringBatch(() => {

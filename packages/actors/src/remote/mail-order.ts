@@ -2,9 +2,9 @@
  * Which mail may leave next, so that a sender's order holds through all references to an actor
  * (decision 0090): of twins the oldest (twins.ts), unless a lookup holds older (lookups.ts).
  *
- * MAIL-ORDER-1: only blocks that were announced are looked at, for an actor may have as many twins
- *   as there were lookups. A message leaves only when all that was announced before it was sent has
- *   been heard, also by senders that are in the midst of that (SENDING-1).
+ * MAIL-ORDER-1: only blocks that were announced count, for an actor may have as many twins as there
+ *   were lookups. A message leaves only when all have been looked at that were announced before it
+ *   was sent, also by senders that are in the midst of that (SENDING-1). So it overtakes no signal.
  * MAIL-ORDER-2: a block is polled while its mark may keep senders from announcing it: the actor
  *   before it has left it in the stack of a worker, or a thread has died over it.
  */
@@ -19,15 +19,17 @@ import { Lookups } from './lookups.js';
 import type { StandIn } from './peer.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 import { isAsk } from './remote-asks.js';
+import type { StandIns } from './stand-ins.js';
 import { Twins } from './twins.js';
-import type { TwinsParts } from './twins.js';
 
 const { ready: READY } = ActorBlock.word;
 const { mailboxHead: HEAD } = ActorBlock.plain;
 
-export interface MailOrderParts extends Omit<TwinsParts, 'serials'> {
+export interface MailOrderParts {
+  readonly thread: ActorThread;
+  readonly standIns: StandIns;
   readonly border: Pick<Border, 'follows'>;
-  readonly ready: Pick<ReadyBlocks, 'take'>;
+  readonly ready: ReadyBlocks;
   readonly held: HeldMail;
 }
 
@@ -41,14 +43,16 @@ export class MailOrder {
   readonly #polled = new Set<number>();
   /** Mail below this serial has been heard of. */
   #heard = 0;
+  /** And below this, once the ready blocks have passed their fence. */
+  #fenced = 0;
 
   constructor(parts: MailOrderParts) {
-    const { thread, held } = parts;
+    const { thread, standIns, held } = parts;
     const serials = new Serials(thread.mail);
     this.#parts = parts;
     this.#thread = thread;
     this.#serials = serials;
-    this.#twins = new Twins({ ...parts, serials });
+    this.#twins = new Twins(serials, standIns);
     this.lookups = new Lookups({
       thread, serials,
       onNew: (index) => this.#pollIfMislaid(index),
@@ -62,22 +66,21 @@ export class MailOrder {
       (!this.lookups.mayMatch(standIn) || this.#parts.border.follows(standIn));
   }
 
-  /** Whose first message leaves for a stand-in with mail. If nobody's, the stand-in is held. */
+  /** Whose first message leaves for a stand-in with mail. If nobody's, it gets another turn. */
   next(standIn: StandIn): StandIn | undefined {
-    for (;; this.#hearAll()) {
-      const next = this.#twins.next(standIn);
-      const serial = this.#serials.firstAt(next.index) as number; // it has mail
-      if (serial >= this.#heard) continue;
-      if (this.#willFail(next) || !this.lookups.delays(standIn, serial)) return next;
-      this.#parts.held.delay(standIn);
-      return undefined;
-    }
+    const { index } = standIn;
+    const next = this.#twins.next(standIn);
+    const serial = this.#serials.firstAt(next.index) as number; // it has mail
+    if (!this.#hasHeard(serial)) this.#thread.mail.schedule(index, this.#thread.blockOf(index));
+    else if (this.#willFail(next) || !this.lookups.delays(standIn, serial)) return next;
+    else this.#parts.held.delay(standIn);
+    return undefined;
   }
 
-  /** A block may have mail or signals. */
-  announced(index: number): void {
-    this.lookups.announced(index);
-    this.#twins.announced(index);
+  /** A stand-in that was ready has been looked at. */
+  announced(standIn: StandIn): void {
+    this.lookups.announced(standIn.index);
+    this.#twins.announced(standIn);
   }
 
   /** A stand-in that was waiting has its actor. */
@@ -89,10 +92,8 @@ export class MailOrder {
     const other = peer.firstOf(actor, (one) => one !== standIn && !border.follows(one));
     if (other === undefined) return;
     this.#twins.join(standIn, other);
-    for (const twin of [other, standIn]) {
-      this.announced(twin.index);
-      this.#pollIfMislaid(twin.index);
-    }
+    this.#pollIfMislaid(other.index);
+    this.#pollIfMislaid(index);
   }
 
   /** A worker has died, and its successor has not begun (MAIL-ORDER-2). */
@@ -106,15 +107,28 @@ export class MailOrder {
     return peer.state === 'suspect' && isAsk(thread, thread.words[thread.blockOf(index) + HEAD]);
   }
 
+  /** MAIL-ORDER-1. It looks at no block itself. */
+  #hasHeard(serial: number): boolean {
+    const { ready } = this.#parts;
+    while (serial >= this.#heard && !ready.isFenced) {
+      this.#heard = this.#fenced;
+      if (serial >= this.#heard) this.#fence();
+    }
+    return serial < this.#heard;
+  }
+
   /** In this order: who has left SENDING-1 when it is looked at has pushed. */
-  #hearAll(): void {
-    this.#heard = this.#serials.next;
-    for (const index of this.#thread.mail.notices.underWay()) this.announced(index);
-    this.#parts.ready.take();
+  #fence(): void {
+    const { ready, standIns } = this.#parts;
+    this.#fenced = this.#serials.next;
+    this.lookups.take();
+    for (const index of this.#thread.mail.notices.underWay())
+      if (standIns.at(index) !== undefined || ready.isNew(index)) ready.postpone(index);
     for (const index of this.#polled) {
       if (this.#markOf(index) === 0) this.#polled.delete(index);
-      this.announced(index);
+      ready.postpone(index);
     }
+    ready.fence();
   }
 
   #pollIfMislaid(index: number): void {

@@ -77,7 +77,7 @@ export class OutgoingMail {
     { thread, border, shapes, attachments, cargo }: MailParts,
     { letters, standIns, ready, look }: OutgoingParts,
   ) {
-    this.order = new MailOrder({ thread, border, standIns, ready, look, held: this.held });
+    this.order = new MailOrder({ thread, border, standIns, ready, held: this.held });
     this.#standIns = standIns;
     this.#look = look;
     this.asks = new RemoteAsks(thread);

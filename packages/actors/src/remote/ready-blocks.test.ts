@@ -41,8 +41,9 @@ const Heir = actor(import.meta.url, 'Heir', {
 
 const node = (): Near => near({ behaviours: [Total, Linker, Heir], maxActors: 4 * LOOKS_MAX });
 
-function burst({ system }: Near, count: number): readonly ActorRef<typeof Total>[] {
-  return Array.from({ length: count }, (_, n) => system.actorOn('far', `t${n}`, Total));
+/** Of another behaviour than `standIn` has, whose mail would wait its turn (MAIL-ORDER-1). */
+function burst({ system }: Near, count: number): readonly ActorRef[] {
+  return Array.from({ length: count }, (_, n) => system.actorOn('far', `t${n}`, Heir));
 }
 
 /** One step of the control thread. */

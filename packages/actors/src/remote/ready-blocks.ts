@@ -22,22 +22,14 @@ const { owner, signals } = ActorBlock.word;
 export const LOOKS_MAX = 256;
 /** Some milliseconds too. */
 export const LINKS_MAX = 1_024;
-
-export interface ReadyBlocksParts {
-  readonly thread: ActorThread;
-  readonly standIns: StandIns;
-  /** Handles the signals and the mail of a block. */
-  readonly look: (index: number) => void;
-  /** A block has become ready; its look may be steps away. */
-  readonly heard: (index: number) => void;
-}
+/** The index of no block. */
+const FENCE = 0;
 
 /** See the file's header. */
 export class ReadyBlocks {
   readonly #thread: ActorThread;
   readonly #standIns: StandIns;
   readonly #look: (index: number) => void;
-  readonly #heard: (index: number) => void;
   readonly #waiting = new Set<number>();
   /** Those of them that are stand-ins whose relations have changed. */
   readonly #related = new Set<number>();
@@ -46,8 +38,7 @@ export class ReadyBlocks {
   /** Of what waits for them: `thinned` when it began to, and how many were `related` at most. */
   readonly #behind = { answers: { since: 0, most: 0 }, ends: { since: 0, most: 0 } };
 
-  constructor({ thread, standIns, look, heard }: ReadyBlocksParts) {
-    this.#heard = heard;
+  constructor(thread: ActorThread, standIns: StandIns, look: (index: number) => void) {
     this.#thread = thread;
     this.#standIns = standIns;
     this.#look = look;
@@ -60,26 +51,26 @@ export class ReadyBlocks {
 
   /** See READY-1. */
   step(): void {
-    this.take();
+    this.#take();
     this.#lookAtFirst(LOOKS_MAX, this.#waiting);
   }
 
   /** Looks at all that wait now, however many: once for a worker's death. */
   catchUp(): void {
-    this.take();
+    this.#take();
     const all = [...this.#waiting];
     for (const index of all) if (this.#waiting.has(index)) this.#lookAt(index);
   }
 
   /** See READY-3. */
   tellLinks(): void {
-    this.take();
+    this.#take();
     for (const index of this.#related) this.#lookAt(index);
   }
 
   /** See READY-4. True if those may be told now; else it has told some links. */
   thinOutLinks(before: 'answers' | 'ends'): boolean {
-    this.take();
+    this.#take();
     const { size } = this.#related;
     const wait = this.#behind[before];
     if (wait.most === 0) wait.since = this.#thinned;
@@ -98,6 +89,17 @@ export class ReadyBlocks {
     this.#waiting.add(index);
   }
 
+  /** `isFenced` until all have been looked at that are ready now. One fence at a time. */
+  fence(): void {
+    this.#take();
+    if (this.waits) this.#waiting.add(FENCE);
+  }
+
+  /** See `fence`. */
+  get isFenced(): boolean {
+    return this.#waiting.has(FENCE);
+  }
+
   /** True for a stand-in that a thread has made, until it is looked at. */
   isNew(index: number): boolean {
     return this.#isOwn(index) && this.#hasSignal(index, Signal.start);
@@ -105,7 +107,7 @@ export class ReadyBlocks {
 
   /** Looks at a new one now, after all before it: it may refer to those. */
   adopt(index: number): void {
-    this.take();
+    this.#take();
     // The actor before it in its block may have left that in the stack of a worker.
     if (!this.#waiting.has(index) && this.isNew(index)) return this.#look(index);
     for (const earlier of this.#waiting) {
@@ -116,12 +118,11 @@ export class ReadyBlocks {
 
   /** Before the block of a stand-in is given back (READY-2). */
   forget(index: number): void {
-    this.take();
+    this.#take();
     this.#remove(index);
   }
 
-  /** Hears of all that have become ready, and looks at none. */
-  take(): void {
+  #take(): void {
     const { notices } = this.#thread.mail;
     for (let index = notices.takeReady(); index !== 0;) {
       const next = notices.nextReady(index);
@@ -132,7 +133,6 @@ export class ReadyBlocks {
 
   #add(index: number): void {
     this.#waiting.add(index);
-    this.#heard(index);
     if (this.#hasSignal(index, RELATED) && this.#standIns.at(index) !== undefined)
       this.#related.add(index);
   }

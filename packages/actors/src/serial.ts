@@ -6,7 +6,7 @@
  *   that is before it in its mailbox have lower serials than the second. What the control thread
  *   passes on for other nodes has the serial 0.
  * SERIAL-2: a serial has 32 bits, and is read as the last with those bits. Mail that waits while
- *   2^32 other messages are sent may lose its place, and nothing else.
+ *   2^31 other messages are sent may lose its place, and nothing else.
  */
 import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
 import type { Mailboxes } from './mailbox.js';
@@ -18,6 +18,9 @@ const BLOCK_WORDS = ActorBlock.size / 4;
 const SLOT_WORDS = MessageSlot.size / 4;
 /** In memory an id's node is always this one, so its word is free. */
 export const SERIAL: number = MessageSlot.plain.idNode;
+
+/** The most by which two serials are compared in 32 bits. */
+export const SPAN_MAX: number = 2 ** 31 - 1;
 
 /** Where the next serial is. */
 export function serialWord({ threads }: Mailboxes): number {

@@ -4,6 +4,7 @@ import { MessageSlot } from '../layouts.js';
 import type { Mailboxes } from '../mailbox.js';
 import { TIMER_MESSAGE } from '../phases.js';
 import { PrivateBlock } from '../private-block.js';
+import { SERIAL } from '../serial.js';
 import { actor, giveSlot, header, slotWord } from './places.js';
 
 const PAYLOAD = MessageSlot.offset.inline / 4;
@@ -20,21 +21,24 @@ export interface RepeatRoutines {
    * each, into `repeats` of the private block. Returns their count above COUNT_SHIFT, and below it
    * the last one's slot if the pool has yet to be given that.
    * @param most no more than 127, nor than fit into `repeats`
+   * @param span their serials are less than so much above the first's
    */
-  takeRepeats(block: number, first: number, size: number, most: number): number;
+  takeRepeats(block: number, first: number, size: number, most: number, span: number): number;
 }
 
 /** The text of the RepeatRoutines. */
 export function repeatsText(mail: Mailboxes): string {
   const differences = [fromLow, fromHigh, toLow, toHigh]
     .map((word) => `(words[at + ${word}] ^ words[first + ${word}])`);
-  return `function takeRepeats(block, first, size, most) {
+  return `function takeRepeats(block, first, size, most, span) {
     const message = words[first + ${message}] & ${~TIMER_MESSAGE};
     let count = 0;
     while (count < most && ${actor.mailboxHead} !== 0) {
       const slot = ${actor.mailboxHead};
       const at = ${slotWord(mail, 'slot')};
       if (((${header.message} ^ message) | ${header.askThread} | ${differences.join(' | ')}) !== 0)
+        return count << ${COUNT_SHIFT};
+      if (((words[at + ${SERIAL}] - words[first + ${SERIAL}]) | 0) >= span)
         return count << ${COUNT_SHIFT};
       let word = 0;
       while (word < size) {

@@ -70,12 +70,14 @@ export class Lookups {
     line.heap.push(barrier, serial);
   }
 
-  /** LOOKUP-1. If true, the stand-in is resumed when its message of that serial need not wait. */
-  delays(standIn: StandIn, serial: number): boolean {
-    const heap = this.#lineOf(standIn)?.heap;
-    if (heap?.top === undefined || serial <= heap.top.serial) return false;
-    heap.push(standIn, serial);
-    return true;
+  /** The serial behind which the mail of a stand-in waits (LOOKUP-1); Infinity if there is none. */
+  barrierOf(standIn: StandIn): number {
+    return this.#lineOf(standIn)?.heap.top?.serial ?? Infinity;
+  }
+
+  /** Resumes a stand-in when a serial is behind no barrier any more. */
+  delay(standIn: StandIn, serial: number): void {
+    this.#lineOf(standIn)?.heap.push(standIn, serial);
   }
 
   /** The first message of a block was taken out. */

@@ -21,6 +21,7 @@ import { FrameKind } from './frame.js';
 import { HeldMail } from './held-mail.js';
 import { Lookups } from './lookups.js';
 import { MailOrder } from './mail-order.js';
+import { Peer } from './peer.js';
 import type { StandIn } from './peer.js';
 import { LOOKS_MAX } from './ready-blocks.js';
 import { SWEEP_MS } from './remote-asks.js';
@@ -82,9 +83,9 @@ async function twins(node: Near, count: number): Promise<readonly TotalRef[]> {
 /** Lets the main thread go on when the control thread is about to send its next message. */
 function duringBatch(send: () => void): void {
   const late = vi.spyOn(MailOrder.prototype, 'isFree');
-  late.mockImplementationOnce(function (this: MailOrder, standIn) {
+  late.mockImplementationOnce(function (this: MailOrder, one) {
     send();
-    return this.isFree(standIn);
+    return this.isFree(one);
   });
   onTestFinished(() => late.mockRestore());
 }
@@ -140,7 +141,25 @@ test('SERIAL-1: asks and values have their place in that order', async () => {
   expect(node.link.sent.map(({ detail }) => detail)).toEqual([ADD, NOTE, GET, ADD]);
 });
 
-test('TWINS-1: and so it does after a pause', async () => {
+test('REPEAT-1: tells through a twin are packed together, as far as is heard', async () => {
+  const node = near();
+  const [one, other] = await twins(node, 2);
+  const repeats = vi.spyOn(Peer.prototype, 'repeat');
+  const spans = vi.spyOn(MailOrder.prototype, 'spanOf');
+  onTestFinished(() => void vi.restoreAllMocks());
+  spans.mockImplementationOnce(function (this: MailOrder, next) {
+    other.tell.add({ by: 4 });
+    one.tell.add({ by: 5 });
+    node.system.main.mail.refill(node.system.main.blockOf(next.index));
+    return this.spanOf(next);
+  });
+  for (const by of [1, 2, 3]) one.tell.add({ by });
+  await node.system.settle();
+  expect(sums(node)).toEqual([1, 2, 3, 4, 5]);
+  expect(repeats.mock.calls.map(([, count]) => count)).toEqual([2]);
+});
+
+test('TWINS-1: the order holds after a pause', async () => {
   const node = near();
   const all = await twins(node, 2);
   node.link.receive(FrameKind.pause, far(1));
@@ -318,9 +337,8 @@ test('LOOKUP-2: mail waits for a lookup that is made when a batch is under way',
 
 test('LOOKUP-2: one ends that was not heard of yet', () => {
   const thread = near().system.main;
-  const nothing = (): void => undefined;
   const serials = new Serials(thread.mail);
-  const all = new Lookups({ thread, serials, onNew: nothing, resume: nothing });
+  const all = new Lookups({ thread, serials, onNew: () => undefined, resume: () => undefined });
   const known = { peer: { id: 'far' }, behaviour: thread.programFor(Total) } as StandIn;
   const lookUp = (): number => indexOf(requestActor(thread, Total, { node: 'far', name: 'total' }));
   all.end(lookUp());

@@ -11,7 +11,7 @@
 import { ActorBlock } from '../layouts.js';
 import { CONTROL_THREAD } from '../phases.js';
 import { isPushedTo } from '../ready-mark.js';
-import { Serials } from '../serial.js';
+import { Serials, SPAN_MAX } from '../serial.js';
 import type { ActorThread } from '../thread.js';
 import type { Border } from './border.js';
 import type { HeldMail } from './held-mail.js';
@@ -70,11 +70,22 @@ export class MailOrder {
   next(standIn: StandIn): StandIn | undefined {
     const { index } = standIn;
     const next = this.#twins.next(standIn);
-    const serial = this.#serials.firstAt(next.index) as number; // it has mail
-    if (!this.#hasHeard(serial)) this.#thread.mail.schedule(index, this.#thread.blockOf(index));
-    else if (this.#willFail(next) || !this.lookups.delays(standIn, serial)) return next;
-    else this.#parts.held.delay(standIn);
+    const serial = this.#firstOf(next);
+    if (!this.#hasHeard(serial)) {
+      this.#thread.mail.schedule(index, this.#thread.blockOf(index));
+      return undefined;
+    }
+    if (serial <= this.lookups.barrierOf(standIn) || this.#willFail(next)) return next;
+    this.lookups.delay(standIn, serial);
+    this.#parts.held.delay(standIn);
     return undefined;
+  }
+
+  /** Of what `next` has given: mail may follow whose serials are less than so much higher. */
+  spanOf(next: StandIn): number {
+    const twin = next.merge?.heap.secondSerial ?? Infinity;
+    const limit = Math.min(this.#heard, this.lookups.barrierOf(next), twin);
+    return Math.min(limit - this.#firstOf(next), SPAN_MAX);
   }
 
   /** A stand-in that was ready has been looked at. */
@@ -99,6 +110,10 @@ export class MailOrder {
   /** A worker has died, and its successor has not begun (MAIL-ORDER-2). */
   beforeSuccession(): void {
     for (const index of this.#thread.mail.notices.underWay()) this.#polled.add(index);
+  }
+
+  #firstOf({ index }: StandIn): number {
+    return this.#serials.firstAt(index) as number; // it has mail
   }
 
   /** An ask for a silent node is not sent, and so overtakes nothing. */

@@ -16,6 +16,7 @@ import { ActorBlock, MessageSlot } from '../layouts.js';
 import { INLINE_BYTES } from '../limits.js';
 import { HOLDS_REFS, RETURNED_MESSAGE } from '../phases.js';
 import { answerRequest, refuseRequest } from '../reply.js';
+import { SPAN_MAX } from '../serial.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import { payloadBytes } from '../value-message.js';
@@ -129,29 +130,24 @@ export class OutgoingMail {
       const isFree = this.order.isFree(standIn);
       next = isFree ? standIn : this.order.next(standIn);
       if (next === undefined) break;
-      if (next === standIn) bytes += this.#shipFirst(next, actor, isFree);
-      else bytes += this.#shipFirstOfTwin(next, actor);
+      bytes += this.#shipFirst(next, actor, isFree ? SPAN_MAX : this.order.spanOf(next));
+      if (next === standIn) continue;
+      // A twin that is emptied before its look gets no turn of its own.
+      mail.returnCredits(this.#thread.blockOf(next.index));
+      this.#standIns.callWaiter(next);
     }
     mail.returnCredits(block);
     if (next !== undefined) mail.reschedule(standIn.index, block);
     return true;
   }
 
-  /** A twin that is emptied before its look gets no turn of its own. */
-  #shipFirstOfTwin(twin: StandIn, actor: IdWords): number {
-    const bytes = this.#shipFirst(twin, actor, false);
-    this.#thread.mail.returnCredits(this.#thread.blockOf(twin.index));
-    this.#standIns.callWaiter(twin);
-    return bytes;
-  }
-
-  /** @returns the bytes of the message */
-  #shipFirst(standIn: StandIn, actor: IdWords, withRepeats: boolean): number {
+  /** @param span of its repeats @returns the bytes of the message */
+  #shipFirst(standIn: StandIn, actor: IdWords, span: number): number {
     const thread = this.#thread;
     const slot = thread.mail.take(thread.blockOf(standIn.index));
     const bytes = payloadBytes(thread, slot);
     try {
-      this.#send(standIn, actor, slot, withRepeats ? this.#left - 1 : 0);
+      this.#send(standIn, actor, slot, span);
     } catch (error) {
       const text = `cannot be reached with it: ${textOf(error)}`;
       setHandedOut(thread, standIn.low, true);
@@ -160,7 +156,7 @@ export class OutgoingMail {
     return bytes;
   }
 
-  #send(standIn: StandIn, actor: IdWords, slot: number, repeatsMax: number): void {
+  #send(standIn: StandIn, actor: IdWords, slot: number, span: number): void {
     const thread = this.#thread;
     const { words } = thread;
     const at = thread.payloadWord(slot) - INLINE_WORD;
@@ -182,12 +178,12 @@ export class OutgoingMail {
     const isAsk = words[at + ASK_THREAD] !== 0;
     if (isAsk || !isPlain(message) || this.#letters.senderOf(peer, at).number !== 0)
       this.#sendAcrossBorder(standIn, actor, slot, message);
-    else this.#sendPlainTells(standIn, actor, slot, message, repeatsMax);
+    else this.#sendPlainTells(standIn, actor, slot, message, span);
   }
 
-  /** Sends a tell, and up to `most` behind it that differ in their fields alone. */
+  /** Sends a tell, and those behind it that differ in their fields alone. */
   #sendPlainTells(
-    standIn: StandIn, actor: IdWords, first: number, { bytes }: MessageShape, most: number,
+    standIn: StandIn, actor: IdWords, first: number, { bytes }: MessageShape, span: number,
   ): void {
     const thread = this.#thread;
     const word = thread.payloadWord(first);
@@ -195,7 +191,8 @@ export class OutgoingMail {
     const tell = { low: actor.low, high: actor.high, detail, words: thread.words, word, bytes };
     standIn.peer.sendPlainTell(tell);
     const block = thread.blockOf(standIn.index);
-    this.#left -= sendRepeats(thread.mail, block, standIn.peer, tell, most);
+    const most = this.#left - 1;
+    this.#left -= sendRepeats(thread.mail, block, standIn.peer, tell, { most, span });
     thread.finish(first);
   }
 

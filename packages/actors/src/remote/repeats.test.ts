@@ -7,6 +7,7 @@ import { u32 } from '../kinds.js';
 import { ActorBlock, MessageSlot } from '../layouts.js';
 import { TIMER_MESSAGE } from '../phases.js';
 import type { ActorRefObject } from '../ref-object.js';
+import { SPAN_MAX } from '../serial.js';
 import { FrameKind } from './frame.js';
 import type { PlainTell } from './frame.js';
 import { sendRepeats } from './repeats.js';
@@ -28,7 +29,7 @@ async function scene() {
     void sent.push(...tell.words.subarray(tell.word, tell.word + count));
   const send = (most: number): object => {
     const tell = { low, high, detail: 0, words, word: main.payloadWord(first), bytes: 4 };
-    const count = sendRepeats(mail, block, { repeat }, tell, most);
+    const count = sendRepeats(mail, block, { repeat }, tell, { most, span: SPAN_MAX });
     const { used } = systemStats(main).slots;
     const left: number[] = [];
     for (let slot = mail.take(block); slot !== 0; slot = mail.take(block))

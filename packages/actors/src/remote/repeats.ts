@@ -18,22 +18,26 @@ import type { Peer } from './peer.js';
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const REPEATS_WORD = PrivateBlock.offset.repeats / 4;
 
-/**
- * Sends up to `most` repeats behind the tell that was sent last, from the mailbox at `block`.
- * Returns how many.
- */
+/** Which repeats may leave. */
+export interface RepeatLimits {
+  readonly most: number;
+  /** Their serials are less than so much above that of the tell. */
+  readonly span: number;
+}
+
+/** Sends the repeats of the last tell, from the mailbox at `block`. Returns how many. */
 export function sendRepeats(
   { own, posts, slots }: Mailboxes,
   block: number,
   peer: Pick<Peer, 'repeat'>,
   { low, high, detail, word, bytes }: PlainTell,
-  most: number,
+  { most, span }: RepeatLimits,
 ): number {
   const repeats = { low, high, detail, words: own, word: REPEATS_WORD, bytes };
   const size = bytes >> 2;
   for (let sent = 0; ;) {
     const room = Math.min(seriesMax(size), most - sent);
-    const taken = posts.takeRepeats(block, word - INLINE_WORD, size, room);
+    const taken = posts.takeRepeats(block, word - INLINE_WORD, size, room, span);
     if (taken === 0) return sent;
     const slot = taken & SlotList.slotMask;
     if (slot !== 0) slots.give(slot);

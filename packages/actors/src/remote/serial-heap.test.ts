@@ -17,6 +17,7 @@ test('its top is the lowest, through pushes and pops at random', () => {
       sorted.shift();
     }
     expect(heap.top?.item).toBe(sorted.length === 0 ? undefined : `item ${sorted[0]}`);
+    expect(heap.secondSerial).toBe(sorted[1] ?? Infinity);
   }
 });
 

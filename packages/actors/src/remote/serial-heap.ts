@@ -21,6 +21,11 @@ export class SerialHeap<T> {
     return this.#root;
   }
 
+  /** The serial that would be on top after a pop; Infinity if none. */
+  get secondSerial(): number {
+    return Math.min(this.#root?.left?.serial ?? Infinity, this.#root?.right?.serial ?? Infinity);
+  }
+
   push(item: T, serial: number): void {
     this.#root = meld(this.#root, { item, serial, left: undefined, right: undefined, distance: 1 });
   }

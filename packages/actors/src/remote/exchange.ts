@@ -213,7 +213,7 @@ export class Exchange {
 
   #ship(): boolean {
     this.#ready.step();
-    return this.#outgoing.step() && this.#peers.isPacking;
+    return this.#outgoing.step(this.#standIns) && this.#peers.isPacking;
   }
 
   /** True while something waits for room. */

@@ -23,7 +23,7 @@ import { Lookups } from './lookups.js';
 import { MailOrder } from './mail-order.js';
 import { Peer } from './peer.js';
 import type { StandIn } from './peer.js';
-import { LOOKS_MAX } from './ready-blocks.js';
+import { LOOKS_MAX, ReadyBlocks } from './ready-blocks.js';
 import { SWEEP_MS } from './remote-asks.js';
 import { requestActor } from './request.js';
 import { StandIns } from './stand-ins.js';
@@ -99,9 +99,12 @@ async function goOn({ system }: Near, ms = 200): Promise<void> {
 
 const indexOf = (one: ActorRef): number => indexOfId((one as ActorRefObject).low);
 
+const readyWord = ({ system }: Near, index: number): number =>
+  system.main.blockOf(index) + ActorBlock.word.ready;
+
 /** Marks a block as if the worker had pushed it to the stack of a thread. */
-function mark({ system: { main } }: Near, index: number, stack: number): void {
-  main.words[main.blockOf(index) + ActorBlock.word.ready] = pusherOf(WORKER, 0) + stack;
+function mark(node: Near, index: number, stack: number): void {
+  node.system.main.words[readyWord(node, index)] = pusherOf(WORKER, 0) + stack;
 }
 
 const suspect = ({ link }: Near): void =>
@@ -173,6 +176,28 @@ test('TWINS-1: the order holds after a pause', async () => {
   expect(sums(node)).toEqual([0, 1, 2, 3]);
 });
 
+test('SERIAL-1: mail that is passed on for another node waits for no twin', async () => {
+  const node = near();
+  const [one, other] = await twins(node, 2);
+  const { low } = one as ActorRef as ActorRefObject;
+  other.tell.add({ by: 2 });
+  const payload = Uint8Array.of(1, 0, 0, 0);
+  node.link.receive(FrameKind.tell, { low, high: node.link.number << 16, payload });
+  await node.system.settle();
+  expect(sums(node)).toEqual([1, 2]);
+});
+
+test('MAIL-ORDER-1: mail waits for a new lookup that another is yet to announce', async () => {
+  const node = near();
+  const known = await standIn(node, 1);
+  mark(node, indexOf(known) + 1, CONTROL_THREAD);
+  node.system.workers[0].thread.mail.notices.enter(indexOf(known) + 1);
+  node.system.actorOn('far', 'total', Total).tell.add({ by: 1 });
+  known.tell.add({ by: 2 });
+  await node.system.settle();
+  expect(sums(node)).toEqual([]);
+});
+
 test('MAIL-ORDER-1: mail comes first that another sender is yet to announce', async () => {
   const node = near();
   const [one, other] = await twins(node, 2);
@@ -218,17 +243,28 @@ test.each([0, 1])('MAIL-ORDER-2: and that of twin %i in the stack of a worker', 
     await node.system.settle();
   }
   expect(sums(node)).toEqual([1, 2, 3, 4]);
+  node.system.main.words[readyWord(node, indexOf(all[n]))] = 0;
+  const polls = vi.spyOn(ReadyBlocks.prototype, 'postpone');
+  onTestFinished(() => polls.mockRestore());
+  for (const by of [5, 6]) {
+    all[n].tell.add({ by });
+    await node.system.settle();
+  }
+  expect(polls).toHaveBeenCalledOnce();
 });
 
 test('MAIL-ORDER-2: and that of a lookup whose block is there', async () => {
   const node = near();
-  const known = await standIn(node, 1);
+  const [, known] = await twins(node, 2);
   mark(node, indexOf(known) + 1, WORKER);
-  node.system.actorOn('far', 'total', Total).tell.add({ by: 1 });
-  known.tell.add({ by: 2 });
+  duringBatch(() => {
+    node.system.actorOn('far', 'total', Total).tell.add({ by: 1 });
+    known.tell.add({ by: 2 });
+  });
+  known.tell.add({ by: 0 });
   await node.system.settle();
   await answer(node, lookups(node)[0]);
-  expect(sums(node)).toEqual([1, 2]);
+  expect(sums(node)).toEqual([0, 1, 2]);
 });
 
 test('MAIL-ORDER-1: mail comes first that is announced when a batch is under way', async () => {
@@ -406,6 +442,7 @@ test('EXCHANGE-1: an ask behind a lookup fails when the node falls silent', asyn
   node.system.actorOn('far', 'total', Total).tell.add({ by: 1 });
   const asked = known.ask.get();
   await node.system.settle();
+  expect(node.link.sent.map(({ kind }) => kind)).not.toContain(FrameKind.ask);
   suspect(node);
   await expect(settled(node.system, asked)).rejects.toMatchObject({ code: 'ACTORS_UNREACHABLE' });
 });
@@ -421,7 +458,16 @@ test('a node stops only after the mail that a lookup has held back', async () =>
   expect([sums(node), close.mock.calls.length]).toEqual([[1, 3], 1]);
 });
 
-test('DRAIN-1: and leaves only after it, also if the other is silent for a while', async () => {
+test('but not after that of an actor that has ended', async () => {
+  const { node } = await behindLookup();
+  const close = vi.spyOn(node.link, 'close');
+  node.link.receive(FrameKind.end, { ...far(1), detail: reasonNumber('normal') });
+  node.system.stop();
+  await goOn(node, 1_500);
+  expect(close).toHaveBeenCalledOnce();
+});
+
+test('DRAIN-1: it leaves only after such mail, also if the other was silent', async () => {
   const { node, number } = await behindLookup();
   const leave = vi.spyOn(node.link, 'leave');
   suspect(node);

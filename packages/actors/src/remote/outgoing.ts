@@ -64,7 +64,6 @@ export class OutgoingMail {
   readonly held: HeldMail = new HeldMail();
   readonly order: MailOrder;
   readonly #thread: ActorThread;
-  readonly #standIns: StandIns;
   readonly #border: Border;
   readonly #shapes: Shapes;
   readonly #letters: Letters;
@@ -79,7 +78,6 @@ export class OutgoingMail {
     { letters, standIns, ready, look }: OutgoingParts,
   ) {
     this.order = new MailOrder({ thread, border, standIns, ready, held: this.held });
-    this.#standIns = standIns;
     this.#look = look;
     this.asks = new RemoteAsks(thread);
     this.#thread = thread;
@@ -91,9 +89,8 @@ export class OutgoingMail {
   }
 
   /** Sends the mail of scheduled stand-ins, or holds it back. True if a waiter was called. */
-  step(): boolean {
+  step(standIns: StandIns): boolean {
     let hasCalled = false;
-    const standIns = this.#standIns;
     const { runQueue } = this.#thread.mail;
     if (this.held.isDue) for (const standIn of this.held.release(STEP_BATCHES)) {
       if (this.#ship(standIn) && standIns.callWaiter(standIn)) hasCalled = true;
@@ -131,10 +128,6 @@ export class OutgoingMail {
       next = isFree ? standIn : this.order.next(standIn);
       if (next === undefined) break;
       bytes += this.#shipFirst(next, actor, isFree ? SPAN_MAX : this.order.spanOf(next));
-      if (next === standIn) continue;
-      // A twin that is emptied before its look gets no turn of its own.
-      mail.returnCredits(this.#thread.blockOf(next.index));
-      this.#standIns.callWaiter(next);
     }
     mail.returnCredits(block);
     if (next !== undefined) mail.reschedule(standIn.index, block);

@@ -38,8 +38,8 @@ export function repeatsText(mail: Mailboxes): string {
       const at = ${slotWord(mail, 'slot')};
       if (((${header.message} ^ message) | ${header.askThread} | ${differences.join(' | ')}) !== 0)
         return count << ${COUNT_SHIFT};
-      if (((words[at + ${SERIAL}] - words[first + ${SERIAL}]) | 0) >= span)
-        return count << ${COUNT_SHIFT};
+      const gap = (words[at + ${SERIAL}] - words[first + ${SERIAL}]) | 0;
+      if (gap < 0 || gap >= span) return count << ${COUNT_SHIFT};
       let word = 0;
       while (word < size) {
         own[count * size + word + ${REPEATS}] = words[at + word + ${PAYLOAD}];

@@ -180,12 +180,15 @@ export class Departure {
 
   /** A stop waits for no actor, and other nodes may have sent through its stand-in (DRAIN-3). */
   #refuseStuck(): void {
-    const { thread, seat, standIns } = this.#parts;
+    const { thread, seat, standIns, outgoing } = this.#parts;
     const text = `cannot be reached: node ${seat.id} has stopped`;
-    for (const standIn of standIns.stuck) standIns.takeMail(standIn, (slot) => {
-      const isPassedOn = thread.words[thread.payloadWord(slot) + ASK_THREAD] === CONTROL_THREAD;
-      const code = isPassedOn ? 'ACTORS_UNREACHABLE' : 'ACTORS_SYSTEM_STOPPED';
-      refuseRequest(thread, slot, code, text, 'notDelivered');
-    });
+    for (const standIn of standIns.stuck) {
+      standIns.takeMail(standIn, (slot) => {
+        const isPassedOn = thread.words[thread.payloadWord(slot) + ASK_THREAD] === CONTROL_THREAD;
+        const code = isPassedOn ? 'ACTORS_UNREACHABLE' : 'ACTORS_SYSTEM_STOPPED';
+        refuseRequest(thread, slot, code, text, 'notDelivered');
+      });
+      outgoing.order.lookups.shortened(standIn.index);
+    }
   }
 }

@@ -26,10 +26,9 @@ export class HeldMail {
     return false;
   }
 
-  /** True if some waits for the link to a node that answers: for room, or for a lookup. */
+  /** True if some waits for room in the link to a node that answers. */
   get awaitsLink(): boolean {
     for (const { state } of this.#lines.keys()) if (state === 'alive') return true;
-    for (const { peer } of this.#delayed) if (peer.state === 'alive') return true;
     return false;
   }
 
@@ -51,6 +50,10 @@ export class HeldMail {
   /** It waits for a lookup. */
   delay(standIn: StandIn): void {
     this.#delayed.add(standIn);
+  }
+
+  isDelayed(standIn: StandIn): boolean {
+    return this.#delayed.has(standIn);
   }
 
   /** Its actor has room again, or a lookup is over. */

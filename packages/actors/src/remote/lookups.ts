@@ -80,7 +80,7 @@ export class Lookups {
     this.#lineOf(standIn)?.heap.push(standIn, serial);
   }
 
-  /** The first message of a block was taken out. */
+  /** Mail was taken out of a block. */
   shortened(index: number): void {
     this.#lift(index);
     this.announced(index);

@@ -176,15 +176,37 @@ test('TWINS-1: the order holds after a pause', async () => {
   expect(sums(node)).toEqual([0, 1, 2, 3]);
 });
 
-test('SERIAL-1: mail that is passed on for another node waits for no twin', async () => {
+test.each([10, 2 ** 31 + 10])('SERIAL-1: what is passed on is older than serial %i', async (n) => {
   const node = near();
   const [one, other] = await twins(node, 2);
-  const { low } = one as ActorRef as ActorRefObject;
+  const { mail } = node.system.main;
+  const to = { low: (one as ActorRef as ActorRefObject).low, high: node.link.number << 16 };
+  const passOn = (by: number): void =>
+    node.link.receive(FrameKind.tell, { ...to, payload: Uint8Array.of(by, 0, 0, 0) });
+  mail.words[serialWord(mail)] = n;
+  passOn(1);
   other.tell.add({ by: 2 });
-  const payload = Uint8Array.of(1, 0, 0, 0);
-  node.link.receive(FrameKind.tell, { low, high: node.link.number << 16, payload });
+  duringBatch(() => {
+    one.tell.add({ by: 3 });
+    passOn(4);
+  });
   await node.system.settle();
-  expect(sums(node)).toEqual([1, 2]);
+  expect(sums(node)).toEqual([1, 2, 3, 4]);
+});
+
+test('LOOKUP-1: an answer wakes only the twins whose own mail it lets go', async () => {
+  const node = near();
+  const all = await twins(node, 50);
+  for (const twin of all) {
+    node.system.actorOn('far', 'other', Total).tell.add({ by: 0 });
+    twin.tell.add({ by: 1 });
+  }
+  await node.system.settle();
+  const resumed = vi.spyOn(HeldMail.prototype, 'resume');
+  onTestFinished(() => resumed.mockRestore());
+  for (const [n, number] of lookups(node).entries()) await answer(node, number, 2 + n);
+  expect(sums(node)).toHaveLength(100);
+  expect(resumed.mock.calls.length).toBeLessThanOrEqual(100);
 });
 
 test('MAIL-ORDER-1: mail waits for a new lookup that another is yet to announce', async () => {
@@ -409,7 +431,16 @@ test('LOOKUP-1: it goes on when the lookup finds nobody', async () => {
   expect(sums(node)).toEqual([1, 3]);
 });
 
-test('LOOKUP-1: not for one without mail, a spawn, another node or behaviour', async () => {
+test('LOOKUP-1: one that has ended while it waited gets no turn', async () => {
+  const { node, number } = await behindLookup();
+  node.link.receive(FrameKind.end, { ...far(1), detail: reasonNumber('normal') });
+  const turns = vi.spyOn(HeldMail.prototype, 'hold');
+  onTestFinished(() => turns.mockRestore());
+  await answer(node, number, 2);
+  expect(turns.mock.calls.map(([one]) => one.actor)).toEqual([far(2)]);
+});
+
+test('LOOKUP-1: none waits for an empty one, a spawn, another node or behaviour', async () => {
   const node = near({ behaviours: [Total, Diary] });
   const known = await standIn(node, 1);
   node.system.actorOn('far', 'total', Total);
@@ -436,38 +467,34 @@ test('LOOKUP-1: nor for an ask in it that has failed', async () => {
   expect(sums(node)).toEqual([1]);
 });
 
-test('EXCHANGE-1: an ask behind a lookup fails when the node falls silent', async () => {
-  const node = near();
-  const known = await standIn(node, 1);
-  node.system.actorOn('far', 'total', Total).tell.add({ by: 1 });
+test('MAIL-ORDER-3: asks behind a lookup and a tell fail while the node is silent', async () => {
+  const { node, known, number } = await behindLookup();
+  const { low, high } = known as ActorRef as ActorRefObject;
+  const room = node.system.main.mail.roomOf(low, high);
+  const failure = { code: 'ACTORS_UNREACHABLE' };
   const asked = known.ask.get();
+  known.tell.add({ by: 4 });
   await node.system.settle();
   expect(node.link.sent.map(({ kind }) => kind)).not.toContain(FrameKind.ask);
   suspect(node);
-  await expect(settled(node.system, asked)).rejects.toMatchObject({ code: 'ACTORS_UNREACHABLE' });
-});
-
-test('a node stops only after the mail that a lookup has held back', async () => {
-  const { node, number } = await behindLookup();
-  const close = vi.spyOn(node.link, 'close');
-  node.system.stop();
-  await goOn(node, 1_500);
-  expect(close).not.toHaveBeenCalled();
+  await expect(settled(node.system, asked)).rejects.toMatchObject(failure);
+  await expect(settled(node.system, known.ask.get())).rejects.toMatchObject(failure);
+  expect(node.system.main.mail.roomOf(low, high)).toBe(room - 1);
+  known.tell.add({ by: 5 });
   await answer(node, number);
-  await goOn(node);
-  expect([sums(node), close.mock.calls.length]).toEqual([[1, 3], 1]);
+  expect(sums(node)).toEqual([1, 2, 3, 4, 5]);
 });
 
-test('but not after that of an actor that has ended', async () => {
+test('SHUTDOWN-3: a stop gives up the mail in a lookup, and sends what was behind it', async () => {
   const { node } = await behindLookup();
-  const close = vi.spyOn(node.link, 'close');
-  node.link.receive(FrameKind.end, { ...far(1), detail: reasonNumber('normal') });
+  const closes: (readonly number[])[] = [];
+  node.link.close = async () => void closes.push(sums(node));
   node.system.stop();
   await goOn(node, 1_500);
-  expect(close).toHaveBeenCalledOnce();
+  expect(closes).toEqual([[1, 3]]);
 });
 
-test('DRAIN-1: it leaves only after such mail, also if the other was silent', async () => {
+test('DRAIN-1: a node leaves after such mail, also if the other was silent', async () => {
   const { node, number } = await behindLookup();
   const leave = vi.spyOn(node.link, 'leave');
   suspect(node);

@@ -7,6 +7,8 @@
  *   was sent, also by senders that are in the midst of that (SENDING-1). So it overtakes no signal.
  * MAIL-ORDER-2: a block is polled while its mark may keep senders from announcing it: the actor
  *   before it has left it in the stack of a worker, or a thread has died over it.
+ * MAIL-ORDER-3 (EXCHANGE-1): asks for a silent node wait for no lookup. They fail, and so overtake
+ *   nothing.
  */
 import { ActorBlock } from '../layouts.js';
 import { CONTROL_THREAD } from '../phases.js';
@@ -18,12 +20,11 @@ import type { HeldMail } from './held-mail.js';
 import { Lookups } from './lookups.js';
 import type { StandIn } from './peer.js';
 import type { ReadyBlocks } from './ready-blocks.js';
-import { isAsk } from './remote-asks.js';
+import { failWaiting } from './remote-asks.js';
 import type { StandIns } from './stand-ins.js';
 import { Twins } from './twins.js';
 
 const { ready: READY } = ActorBlock.word;
-const { mailboxHead: HEAD } = ActorBlock.plain;
 
 export interface MailOrderParts {
   readonly thread: ActorThread;
@@ -75,9 +76,10 @@ export class MailOrder {
       this.#thread.mail.schedule(index, this.#thread.blockOf(index));
       return undefined;
     }
-    if (serial <= this.lookups.barrierOf(standIn) || this.#willFail(next)) return next;
-    this.lookups.delay(standIn, serial);
+    if (serial <= this.lookups.barrierOf(standIn)) return next;
+    this.lookups.delay(standIn, this.#firstOf(standIn));
     this.#parts.held.delay(standIn);
+    this.#failAsks(standIn);
     return undefined;
   }
 
@@ -92,6 +94,7 @@ export class MailOrder {
   announced(standIn: StandIn): void {
     this.lookups.announced(standIn.index);
     this.#twins.announced(standIn);
+    this.#failAsks(standIn);
   }
 
   /** A stand-in that was waiting has its actor. */
@@ -116,10 +119,12 @@ export class MailOrder {
     return this.#serials.firstAt(index) as number; // it has mail
   }
 
-  /** An ask for a silent node is not sent, and so overtakes nothing. */
-  #willFail({ index, peer }: StandIn): boolean {
-    const thread = this.#thread;
-    return peer.state === 'suspect' && isAsk(thread, thread.words[thread.blockOf(index) + HEAD]);
+  /** See MAIL-ORDER-3. */
+  #failAsks(standIn: StandIn): void {
+    const { held, standIns } = this.#parts;
+    if (standIn.peer.state !== 'suspect' || !held.isDelayed(standIn)) return;
+    failWaiting(this.#thread, standIn);
+    standIns.callWaiter(standIn);
   }
 
   /** MAIL-ORDER-1. It looks at no block itself. */

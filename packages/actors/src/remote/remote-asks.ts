@@ -11,13 +11,15 @@
 import type { Timer } from '@ganglion/runtime/contract';
 import { deadlineAt } from '../asking.js';
 import type { DeadLetterCause } from '../contract/inspection.js';
-import { MessageSlot } from '../layouts.js';
+import { ActorBlock, MessageSlot } from '../layouts.js';
 import { refuseRequest } from '../reply.js';
 import type { ActorThread } from '../thread.js';
 import type { Peer, StandIn } from './peer.js';
 
 const INLINE_WORD = MessageSlot.offset.inline / 4;
 const { askThread: ASK_THREAD, replySlot: REPLY_SLOT } = MessageSlot.plain;
+const { next: NEXT } = MessageSlot.plain;
+const { mailboxHead: HEAD, mailboxTail: TAIL, localDebt: LOCAL_DEBT } = ActorBlock.plain;
 /** Askers have their own timers; this one gives slots back. */
 export const SWEEP_MS = 1_000;
 
@@ -113,6 +115,24 @@ export function msLeftTo(thread: ActorThread, slot: number): number {
 /** Ends one that has none. */
 export function expire(thread: ActorThread, slot: number, cause: DeadLetterCause): void {
   refuseRequest(thread, slot, 'ACTORS_ASK_TIMEOUT', 'did not reply in time', cause);
+}
+
+/** Ends all in the mailbox of a stand-in whose node does not answer. Its tells stay. */
+export function failWaiting(thread: ActorThread, { index, peer }: StandIn): void {
+  const { words, mail } = thread;
+  const block = thread.blockOf(index);
+  const linkOf = (slot: number): number => thread.payloadWord(slot) - INLINE_WORD + NEXT;
+  mail.refill(block);
+  const slots: number[] = [];
+  for (let slot = words[block + HEAD]; slot !== 0; slot = words[linkOf(slot)]) slots.push(slot);
+  const { asks = [], tells = [] } =
+    Object.groupBy(slots, (slot) => (isAsk(thread, slot) ? 'asks' : 'tells'));
+  words[block + HEAD] = tells[0] ?? 0;
+  words[block + TAIL] = tells.at(-1) ?? 0;
+  for (const [n, slot] of tells.entries()) words[linkOf(slot)] = tells[n + 1] ?? 0;
+  words[block + LOCAL_DEBT] -= asks.length;
+  mail.returnCredits(block);
+  for (const slot of asks) failUnreachable(thread, slot, peer, 'notDelivered');
 }
 
 /** Ends one whose node does not answer. */

@@ -191,7 +191,10 @@ test.each([10, 2 ** 31 + 10])('SERIAL-1: what is passed on is older than serial 
     passOn(4);
   });
   await node.system.settle();
-  expect(sums(node)).toEqual([1, 2, 3, 4]);
+  other.tell.add({ by: 6 });
+  passOn(5);
+  await node.system.settle();
+  expect(sums(node)).toEqual([1, 2, 3, 4, 5, 6]);
 });
 
 test('LOOKUP-1: an answer wakes only the twins whose own mail it lets go', async () => {
@@ -478,9 +481,13 @@ test('MAIL-ORDER-3: asks behind a lookup and a tell fail while the node is silen
   expect(node.link.sent.map(({ kind }) => kind)).not.toContain(FrameKind.ask);
   suspect(node);
   await expect(settled(node.system, asked)).rejects.toMatchObject(failure);
+  const waiters = vi.spyOn(StandIns.prototype, 'callWaiter');
+  onTestFinished(() => waiters.mockRestore());
   await expect(settled(node.system, known.ask.get())).rejects.toMatchObject(failure);
+  expect(waiters).toHaveBeenCalledOnce();
   expect(node.system.main.mail.roomOf(low, high)).toBe(room - 1);
   known.tell.add({ by: 5 });
+  await node.system.settle();
   await answer(node, number);
   expect(sums(node)).toEqual([1, 2, 3, 4, 5]);
 });

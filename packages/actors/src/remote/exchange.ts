@@ -104,10 +104,7 @@ export class Exchange {
     const mail = { thread, border, shapes, attachments, cargo };
     const letters = new Letters(mail);
     const outgoing = (this.#outgoing = new OutgoingMail(mail, { letters, standIns, ready, look }));
-    const incoming = (this.#incoming = new IncomingMail(mail, ({ low }) => {
-      const passing = standIns.at(indexOfId(low));
-      if (passing !== undefined) this.#seekActor(passing);
-    }));
+    const incoming = (this.#incoming = new IncomingMail(mail, (own) => this.#put(own)));
     const watches = (this.#watches = new Watches(thread, border, blocks, ready));
     const bonds = (this.#bonds = new Bonds({ thread, border, standIns }));
     const tethers = (this.#tethers = new Tethers({ thread, border, bonds }));
@@ -317,6 +314,14 @@ export class Exchange {
     if (words[block + plain.scheduled] === 0 && mail.hasMail(block)) mail.schedule(index, block);
     this.#outgoing.order.announced(standIn);
     this.#seekActor(standIn);
+  }
+
+  /** Mail of another node was put into a mailbox. If that is a stand-in's, nobody announces it. */
+  #put({ low }: IdWords): void {
+    const passing = this.#standIns.at(indexOfId(low));
+    if (passing === undefined) return;
+    this.#seekActor(passing);
+    if (this.#outgoing.held.isDelayed(passing)) this.#ready.postpone(passing.index); // MAIL-ORDER-3
   }
 
   /** For a stand-in that may have mail and no actor. */

@@ -16,6 +16,7 @@ import type { ActorRefObject } from '../ref-object.js';
 import { Serials, serialWord } from '../serial.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedSystem } from '../testing/stepped.js';
+import { decodeUtf8 } from '../utf8.js';
 import { workerThread } from '../worker-threads.js';
 import { FrameKind } from './frame.js';
 import { HeldMail } from './held-mail.js';
@@ -490,6 +491,18 @@ test('MAIL-ORDER-3: asks behind a lookup and a tell fail while the node is silen
   await node.system.settle();
   await answer(node, number);
   expect(sums(node)).toEqual([1, 2, 3, 4, 5]);
+});
+
+test('MAIL-ORDER-3: so does one that is passed on for another node', async () => {
+  const { node, known } = await behindLookup();
+  suspect(node);
+  await node.system.settle();
+  const to = { low: (known as ActorRef as ActorRefObject).low, high: node.link.number << 16 };
+  const GET = 1;
+  node.link.receive(FrameKind.ask, { ...to, detail: GET, number: 7, fromLow: 5_000 });
+  await node.system.settle();
+  const { number, payload } = node.link.last(FrameKind.reply);
+  expect([number, decodeUtf8(payload)]).toEqual([7, expect.stringContaining('which is suspect')]);
 });
 
 test('SHUTDOWN-3: a stop gives up the mail in a lookup, and sends what was behind it', async () => {

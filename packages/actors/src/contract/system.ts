@@ -202,7 +202,8 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    * The actor that has a name on another node. Mail waits until it is found; if there is none, the
    * reference is that of an actor that has ended. Each call asks anew, and takes a place among
    * `maxActors` until that actor has ended: keep the reference, do not ask for one per request.
-   * To keep a sender's order, later mail for that node and behaviour waits with that mail.
+   * While mail waits in it, later mail for all actors of that node and behaviour waits too, so
+   * that each sender keeps its order.
    * @throws ActorsError ACTORS_OPTION_INVALID in a system without a cluster, ACTORS_NAME_INVALID,
    *   ACTORS_ACTORS_EXHAUSTED
    */

@@ -10,6 +10,9 @@
  *   its load. Nothing waits for that: one of them may just have died.
  * SHUTDOWN-5: they hear of a shutdown in the stop of a leave as of `nodeLost`. A supervisor would
  *   else take an actor that is linked to it for done.
+ * SHUTDOWN-6: a leave gives up the mail for actors that were not found in time while the node is
+ *   still a member, so that it can go back, and what has waited behind it can leave (LOOKUP-1).
+ * SHUTDOWN-7: what is still here when the links have closed is refused, and so counted.
  */
 import { indexOfId } from '../actor-id.js';
 import type { ClusterSeat } from '../contract/cluster.js';
@@ -27,6 +30,7 @@ import type { HandOns } from './hand-ons.js';
 import type { IncomingMail } from './incoming.js';
 import type { Letters } from './letters.js';
 import type { OutgoingMail } from './outgoing.js';
+import type { StandIn } from './peer.js';
 import type { Peers } from './peers.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 import type { Reception } from './reception.js';
@@ -102,15 +106,24 @@ export class Departure {
 
   /** After the workers have ended. */
   async endStop(): Promise<void> {
-    const { thread, peers, clusterActors } = this.#parts;
+    const { thread, peers, standIns, clusterActors } = this.#parts;
     await this.#giveLeasesBack();
     if (this.#onDecided !== undefined) this.#onDecided(await this.#decide());
     else await this.#awaitActors();
     clusterActors.close();
     await drainReturns(thread, peers, () => {
-      this.#refuseStuck();
+      this.#refuse(standIns.stuck);
       return this.#hasMail();
     }, () => this.isOut);
+  }
+
+  /** See SHUTDOWN-7. */
+  afterLinks(): void {
+    const { peers, standIns, reception } = this.#parts;
+    for (const peer of peers.all)
+      for (const parcel of peer.takeWaiting()) reception.returned(peer.id, parcel, 'notDelivered');
+    while (reception.isBusy) reception.step();
+    this.#refuse(standIns.withMail);
   }
 
   get #isLeaving(): boolean {
@@ -140,8 +153,18 @@ export class Departure {
     const { thread, seat, peers, outgoing, incoming, handOns } = this.#parts;
     await drain(thread, peers, () => this.#hasMail() || outgoing.held.awaitsActor ||
       this.#isSearching || handOns.areOpen || incoming.waitsFor((own) => this.#isPassedOn(own)));
+    await this.#giveSearchesUp();
     return seat.leave().then(() => void (this.isOut = true), (error: unknown) =>
       `node ${seat.id} has stopped, and the others may still count on it: ${textOf(error)}`);
+  }
+
+  /** See SHUTDOWN-6. */
+  async #giveSearchesUp(): Promise<void> {
+    const { thread: { clock, timers }, peers, standIns } = this.#parts;
+    const unfound = standIns.withMail.filter(({ actor }) => actor === undefined);
+    if (unfound.length === 0) return;
+    this.#refuse(unfound);
+    await drain({ clock, timers, askTimeoutMs: SEARCH_MS }, peers, () => this.#hasMail());
   }
 
   /** See SHUTDOWN-3. Until mail has been looked at, its stand-in may still have the last actor. */
@@ -178,11 +201,11 @@ export class Departure {
     return this.#parts.standIns.at(indexOfId(low))?.peer.state === 'alive';
   }
 
-  /** A stop waits for no actor, and other nodes may have sent through its stand-in (DRAIN-3). */
-  #refuseStuck(): void {
-    const { thread, seat, standIns, outgoing } = this.#parts;
+  /** Empties their mailboxes. Other nodes may have sent through them (DRAIN-3). */
+  #refuse(all: readonly StandIn[]): void {
+    const { thread, seat, peers, standIns, ready, outgoing, incoming } = this.#parts;
     const text = `cannot be reached: node ${seat.id} has stopped`;
-    for (const standIn of standIns.stuck) {
+    for (const standIn of all) {
       standIns.takeMail(standIn, (slot) => {
         const isPassedOn = thread.words[thread.payloadWord(slot) + ASK_THREAD] === CONTROL_THREAD;
         const code = isPassedOn ? 'ACTORS_UNREACHABLE' : 'ACTORS_SYSTEM_STOPPED';
@@ -190,5 +213,8 @@ export class Departure {
       });
       outgoing.order.lookups.shortened(standIn.index);
     }
+    // Now, for nothing waits for the step that would send the failures of asks.
+    incoming.answers.sendAll(ready);
+    peers.flush();
   }
 }

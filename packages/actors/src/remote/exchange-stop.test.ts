@@ -143,9 +143,11 @@ test.for(['not found', 'paused'])('DRAIN-3: asks fail whose actor is %s', async 
   link.receive(FrameKind.ask, { ...idOf(total), detail: GET, fromLow: 5_000 });
   const own = total.ask.get().catch((error: unknown) => error);
   await pass(5);
+  const closes: number[] = [];
+  link.close = async () => void closes.push(link.last(FrameKind.reply).payload[0]);
   control.stop();
   await pass(state === 'paused' ? 100 : 1_100);
-  expect(link.last(FrameKind.reply).payload[0]).toBe(failedOutcome('ACTORS_UNREACHABLE', '')[1][0]);
+  expect(closes).toEqual([failedOutcome('ACTORS_UNREACHABLE', '')[1][0]]);
   drainInbox(system.main);
   expect(await own).toMatchObject({ code: 'ACTORS_SYSTEM_STOPPED' });
 });
@@ -164,7 +166,33 @@ test('DRAIN-3: mail that waits for a silent node is refused, not left behind', a
   await pass(5);
   control.stop();
   await pass(100);
-  expect(countDeadLetters(system.memory).notDelivered).toBe(3);
+  expect(countDeadLetters(system.memory).notDelivered).toBe(4);
+});
+
+test.for(['stop', 'leave'] as const)('SHUTDOWN-7: a %s counts what no link took', async (how) => {
+  const { system, link, control, closes, pass } = scene();
+  const total = system.spawnOn('far', Total);
+  await pass(5);
+  link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+  link.isFull = true;
+  total.tell.add({ by: 0 });
+  await pass(1);
+  for (const by of [1, 2, 3]) total.tell.add({ by });
+  void control[how]();
+  await pass(6_200);
+  expect([closes, countDeadLetters(system.memory).notDelivered]).toEqual([[0], 4]);
+});
+
+test('SHUTDOWN-6: a leave returns what it cannot pass on, while it is a member', async () => {
+  const { system, link, control, pass } = scene();
+  const total = system.spawnOn('far', Total);
+  await pass(5);
+  link.receive(FrameKind.ask, { ...idOf(total), detail: GET, fromLow: 60_000 });
+  const leaves: number[] = [];
+  link.leave = async () => void leaves.push(link.last(FrameKind.reply).payload[0]);
+  void control.leave();
+  await pass(5_200);
+  expect(leaves).toEqual([failedOutcome('ACTORS_UNREACHABLE', '')[1][0]]);
 });
 
 test('DRAIN-1: mail that waits for room in a stand-in holds up a leave', async () => {

@@ -266,7 +266,7 @@ export class Exchange {
     await this.departure.endStop();
     this.#looks.close();
     await this.#parts.seat.close();
-    while (this.#reception.isBusy) this.#reception.step();
+    this.departure.afterLinks();
     this.#outgoing.asks.close();
     this.#waitingAsks.close();
   }

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { idLow, indexOfId } from '../actor-id.js';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
+import { countDeadLetters } from '../dead-letters.js';
 import { MortalWorkers } from '../fixtures/mortal-workers.js';
 import { FAR, far, near, settled, standIn, stepControl, Total } from '../fixtures/near-node.js';
 import type { Near } from '../fixtures/near-node.js';
@@ -512,6 +513,29 @@ test('SHUTDOWN-3: a stop gives up the mail in a lookup, and sends what was behin
   node.system.stop();
   await goOn(node, 1_500);
   expect(closes).toEqual([[1, 3]]);
+});
+
+test('SHUTDOWN-6: so does a leave, when the time of an ask has passed', async () => {
+  const { node } = await behindLookup();
+  const leaves: (readonly number[])[] = [];
+  node.link.leave = async () => void leaves.push(sums(node));
+  void node.system.leave();
+  await goOn(node, 4_900);
+  expect([leaves, sums(node)]).toEqual([[], [1]]);
+  await goOn(node);
+  expect([leaves, countDeadLetters(node.system.memory).notDelivered]).toEqual([[[1, 3]], 1]);
+});
+
+test.for([
+  ['stop', 100], ['leave', 6_200],
+] as const)('SHUTDOWN-7: such mail for a silent node is counted in a %s', async ([how, ms]) => {
+  const { node } = await behindLookup();
+  const close = vi.spyOn(node.link, 'close');
+  suspect(node);
+  void node.system[how]();
+  await goOn(node, ms);
+  const { notDelivered } = countDeadLetters(node.system.memory);
+  expect([close.mock.calls.length, sums(node).length + notDelivered]).toEqual([1, 3]);
 });
 
 test('DRAIN-1: a node leaves after such mail, also if the other was silent', async () => {

@@ -71,11 +71,14 @@ export class StandIns {
       standIn.actor === undefined && (standIn.exits !== 0 || this.hasMail(standIn)));
   }
 
+  get withMail(): readonly StandIn[] {
+    return [...this.#byIndex.values()].filter((standIn) => this.hasMail(standIn));
+  }
+
   /** Those whose mail waits for an actor, for room at it, or for a silent node. */
   get stuck(): readonly StandIn[] {
-    return [...this.#byIndex.values()].filter((standIn) => this.hasMail(standIn) && (
-      standIn.actor === undefined || standIn.isPaused || standIn.isMoving ||
-      standIn.peer.state !== 'alive'));
+    return this.withMail.filter(({ actor, isPaused, isMoving, peer }) =>
+      actor === undefined || isPaused || isMoving || peer.state !== 'alive');
   }
 
   hasMail({ index }: StandIn): boolean {

@@ -16,6 +16,20 @@ const { kept } = ActorRelations.plain;
 const { exits, event } = Relation.word;
 const NO_EVENT = 0;
 
+/** True if news wait at the other end of a relation. */
+const hasNewsAcross = (state: number, node: number): boolean =>
+  queuerOf(state) !== 0 && receiverOf(state) !== (node & 1);
+
+const isSevered = (state: number, node: number): boolean =>
+  hasNewsAcross(state, node) && (state & Flag.gone) === 0;
+
+/** True of a link that the exit of this end's actor breaks. */
+function mayTell(state: number, node: number): boolean {
+  if ((state & Flag.alive) === 0 || (state & Flag.isLink) === 0) return false;
+  // A maker that saw the id change has queued the news of this exit itself (RELATIONS-4).
+  return queuerOf(state) === 0 || (hasNewsAcross(state, node) && !isSevered(state, node));
+}
+
 /** One thread's end. */
 export class RelationExits {
   readonly records: RelationRecords;
@@ -49,7 +63,7 @@ export class RelationExits {
     for (let node = lists.takeInOrder(head); node !== 0;) {
       const next = lists.next(node);
       const isLink = (this.records.stateOf(node >> 1) & Flag.isLink) !== 0;
-      if (isLink || this.settleEnd(node, id, exit, false, new Set())) lists.push(head, node);
+      if (isLink || this.settleEnd(node, id, exit, false)) lists.push(head, node);
       node = next;
     }
   }
@@ -73,27 +87,34 @@ export class RelationExits {
   private settle(id: IdWords, first: number, exit: number, isFinal: boolean): void {
     const { lists } = this.records;
     const head = this.records.head(indexOfId(id.low)) + ends;
-    const linked = new Set<string>();
+    this.endDoubles(id, first);
     for (let node = first; node !== 0;) {
       const next = lists.next(node);
-      if (this.settleEnd(node, id, exit, isFinal, linked)) lists.push(head, node);
+      if (this.settleEnd(node, id, exit, isFinal)) lists.push(head, node);
       node = next;
     }
   }
 
+  /** Leaves the first link with each other actor to tell (RELATIONS-8). */
+  private endDoubles(id: IdWords, first: number): void {
+    const { records } = this;
+    const linked = new Set<string>();
+    for (let node = first; node !== 0; node = records.lists.next(node)) {
+      if (!mayTell(records.stateOf(node >> 1), node) || !records.isOf(node, id)) continue;
+      const { low, high } = records.actorOf(node ^ 1);
+      const key = `${low} ${high}`;
+      if (linked.has(key)) records.change(node >> 1, (state) => state & ~Flag.alive);
+      linked.add(key);
+    }
+  }
+
   /** True if the end stays listed. */
-  private settleEnd(
-    node: number,
-    id: IdWords,
-    exit: number,
-    isFinal: boolean,
-    linked: Set<string>,
-  ): boolean {
+  private settleEnd(node: number, id: IdWords, exit: number, isFinal: boolean): boolean {
     const { records } = this;
     const record = node >> 1;
     const isLink = (records.stateOf(record) & Flag.isLink) !== 0;
     if (!records.isOf(node, id)) this.telling.leaveStale(node);
-    else if (isLink) this.breakLink(node, exit, linked);
+    else if (isLink) this.breakLink(node, exit);
     else if ((node & 1) === 0) this.endOwn(node);
     else return this.tellMonitor(node, exit, isFinal);
     return false;
@@ -105,16 +126,12 @@ export class RelationExits {
     if ((before & listedBit(1)) !== 0) this.telling.discarded(this.records.actorOf(node ^ 1));
   }
 
-  private breakLink(node: number, exit: number, linked: Set<string>): void {
+  private breakLink(node: number, exit: number): void {
     const { records } = this;
     const other = records.actorOf(node ^ 1);
     const side = 1 - (node & 1);
     const before = records.stateOf(node >> 1);
-    const isSevered =
-      queuerOf(before) !== 0 && receiverOf(before) === side && (before & Flag.gone) === 0;
-    if (isSevered) return void this.telling.unlist(node);
-    const key = `${other.low} ${other.high}`;
-    const isFirst = !linked.has(key);
+    if (isSevered(before, node)) return void this.telling.unlist(node);
     let tells = false;
     // News for the other are written by this actor's owner only. Their reader ends the link first.
     if ((before & Flag.alive) !== 0)
@@ -122,13 +139,11 @@ export class RelationExits {
     this.telling.queue(node ^ 1, other, (state) => {
       const rest = state & ~listedBit(node & 1);
       const hasNews = queuerOf(state) !== 0;
-      // A maker that saw the id change has queued the news of this exit itself (RELATIONS-4).
-      tells = isFirst && (state & Flag.alive) !== 0 && (!hasNews || receiverOf(state) === side);
+      tells = mayTell(state, node);
       if (!tells) return this.telling.made(rest & ~Flag.alive);
       return this.telling.made(hasNews ? rest : withQueuer(rest, records.stamp, side));
     });
-    if (tells) linked.add(key);
-    else this.telling.discarded(other);
+    if (!tells) this.telling.discarded(other);
   }
 
   private tellMonitor(node: number, exit: number, isFinal: boolean): boolean {

@@ -16,7 +16,7 @@ import type { IdWords } from './spawn.js';
 
 const { plan } = new SystemMemory({
   workers: 2, maxActors: 4, slots: 64, heapMiB: 1, mailboxCapacity: 8, node: 0, names: 1,
-  timers: 1, relations: 2, generations: 100,
+  timers: 1, relations: 3, generations: 100,
 }).region;
 const { word } = ActorBlock;
 const KILLED = exitEvent('killed', true, 1);
@@ -78,7 +78,7 @@ function hear(words: Int32Array, note: (incarnation: number) => void): void {
 }
 
 /** What the watcher heard in any schedule of the two threads. No record may stay. */
-function heardIn(threads: Scenario['threads']): readonly string[] {
+function heardIn(threads: Scenario['threads'], before?: Scenario['setup']): readonly string[] {
   const heard = new Set<string>();
   explore({
     wordCount: plan.sizeBytes / 4,
@@ -87,6 +87,7 @@ function heardIn(threads: Scenario['threads']): readonly string[] {
         words[blockOf(actor) + word.owner] = actor.thread;
         words[blockOf(actor) + word.idLow] = actor.low;
       }
+      before?.(words);
     },
     // Threads switch at plain accesses too: heads and counts are looked at plainly.
     mayRace: () => true,
@@ -144,4 +145,37 @@ describe.each([['link', true], ['monitor', false]])('a %s', (_, isLink) => {
 
 it('RELATIONS-3: a severed link keeps its reason, whenever that is read', () => {
   expect(heardIn([(words, { note }) => hear(words, note), severAndEnd])).toEqual(['1']);
+});
+
+describe('RELATIONS-8: who links again when it hears of an exit hears of the next', () => {
+  /** Among what is heard. */
+  const RELINKED = -1;
+  const HEARD = ['1', `1,${RELINKED},0`, `1,${RELINKED},2`];
+  const relink: Scenario['threads'][number] = (words, { note }) => hear(words, (incarnation) => {
+    note(incarnation);
+    if (incarnation !== 1) return;
+    note(RELINKED);
+    const relations = relationsOf(words, WATCHER);
+    if (!relations.isLinked(WATCHER, TARGET)) relations.make(WATCHER, TARGET, true);
+  });
+  const linkBothWays = (words: Int32Array): void => {
+    relationsOf(words, WATCHER).make(WATCHER, TARGET, true);
+    relationsOf(words, TARGET).make(TARGET, WATCHER, true);
+  };
+
+  it('after a severed link', () => {
+    expect(heardIn([relink, severAndEnd])).toEqual(HEARD);
+  });
+
+  it('if both had linked at the same time', () => {
+    expect(heardIn([relink, restartAndEnd], linkBothWays)).toEqual(HEARD);
+  });
+
+  it('if those two links are severed', () => {
+    const sever = (words: Int32Array): void => {
+      relationsOf(words, TARGET).sever(TARGET, WATCHER, KILLED);
+      end(words, TARGET, exitEvent('killed', true, 2));
+    };
+    expect(heardIn([relink, sever], linkBothWays)).toEqual(HEARD);
+  });
 });

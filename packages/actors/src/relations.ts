@@ -28,6 +28,8 @@
  *   a list or was putting into one is put back (relation-survey.ts). An exit counts as told when
  *   the actor's phase or id says so; one that was being told is told again, and each record knows
  *   whether it was.
+ * RELATIONS-8: of those several links the others end before the one tells. Who hears of the exit
+ *   may link again at once, and must neither find an old link nor lose the new one.
  */
 import { STACK_CLOSED } from '@ganglion/memory';
 import { indexOfId } from './actor-id.js';
@@ -147,8 +149,13 @@ export class Relations {
 
   /** Owner of `own` only: ends the link; false if there is none. */
   unlink(own: IdWords, other: IdWords): boolean {
+    return this.#endLinks(this.#links(own, other), own, other);
+  }
+
+  /** False if all were over. */
+  #endLinks(nodes: readonly number[], own: IdWords, other: IdWords): boolean {
     let was = false;
-    for (const node of this.#links(own, other)) {
+    for (const node of nodes) {
       const before = this.records.change(node >> 1, (state) => state & ~Flag.alive);
       if ((before & Flag.alive) === 0) continue;
       was = true;
@@ -161,15 +168,18 @@ export class Relations {
   /** Owner of `own` only: the link ends for `other` as by an exit of `own`, which has none. */
   sever(own: IdWords, other: IdWords, exit: number): void {
     const { records } = this;
-    const [node] = this.#links(own, other);
+    const [node, ...doubles] = this.#links(own, other);
     if (node === undefined) return;
+    this.#endLinks(doubles, own, other); // RELATIONS-8
     const side = 1 - (node & 1);
     Atomics.store(this.#words, records.at(node >> 1) + event + side, exit);
+    let isOpen = false;
     this.telling.queue(node ^ 1, other, (state) => {
-      const isOpen = (state & Flag.alive) !== 0 && queuerOf(state) === 0;
+      isOpen = (state & Flag.alive) !== 0 && queuerOf(state) === 0;
       return isOpen ? withQueuer(state, records.stamp, side) : state;
     });
-    this.unlink(own, other);
+    // It may have news of the other's exit.
+    if (!isOpen) this.#endLinks([node], own, other);
   }
 
   /** Owner only: whom an actor is linked to. */

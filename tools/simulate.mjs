@@ -9,7 +9,7 @@ import { inRoot } from './bootstrap/paths.mjs';
 import { fail, MISUSED, readIntegers } from './command/options.mjs';
 
 const USAGE = `npm run simulate -- [--seed N] [--seeds N] [--nodes N] [--voters N] [--minutes N]
-                    [--workload W] [--consensus C] [--victims N]
+                    [--workload W] [--consensus C] [--victims N] [--steps S]
   --seed N      the first seed; default 1
   --seeds N     how many, one after the other; default 1
   --nodes N     of a cluster, 3 to 64; default 5
@@ -17,17 +17,23 @@ const USAGE = `npm run simulate -- [--seed N] [--seeds N] [--nodes N] [--voters 
   --minutes N   of virtual time; default 10
   --workload W  pairs: actors that talk, a singleton, a store; moves: sharded actors, a tree,
                 a name, links, buffers, systems that leave; load: floods of an actor and
-                steady calls of the log; default pairs
+                steady calls of the log; links: actors that begin and end amid mail, monitors
+                and links; default pairs
   --consensus C raft, or etcd: a simulated one, which has faults too; default raft
   --victims N   faults happen to so many nodes only; if these are fewer than half of the
-                voters, the others must go on undisturbed; default all`;
+                voters, the others must go on undisturbed; default all
+  --steps S     whole, or preempted: other threads of a node go on before atomic accesses of
+                one; default whole`;
 
 const RANGES = {
   seed: [0, 2 ** 32], seeds: [1, 1e6], nodes: [3, 64], voters: [1, 7], minutes: [1, 10_000],
   victims: [1, 64],
 };
 const DEFAULTS = { seed: 1, seeds: 1, nodes: 5, voters: 7, minutes: 10, victims: 64 };
-const CHOICES = { workload: ['pairs', 'moves', 'load'], consensus: ['raft', 'etcd'] };
+const CHOICES = {
+  workload: ['pairs', 'moves', 'load', 'links'], consensus: ['raft', 'etcd'],
+  steps: ['whole', 'preempted'],
+};
 
 const options = readIntegers(USAGE, RANGES, DEFAULTS, CHOICES);
 if (options.voters % 2 === 0) fail(`--voters is ${options.voters}, must be 1, 3, 5 or 7`, MISUSED);

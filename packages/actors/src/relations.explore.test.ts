@@ -57,11 +57,23 @@ function restartAndEnd(words: Int32Array): void {
   end(words, TARGET, exitEvent('killed', true, 2));
 }
 
+function linkFromTarget(words: Int32Array): void {
+  relationsOf(words, TARGET).make(TARGET, WATCHER, true);
+}
+
+function linkBothWays(words: Int32Array): void {
+  relationsOf(words, WATCHER).make(WATCHER, TARGET, true);
+  linkFromTarget(words);
+}
+
 function severAndEnd(words: Int32Array): void {
-  const relations = relationsOf(words, TARGET);
-  relations.make(TARGET, WATCHER, true);
-  relations.sever(TARGET, WATCHER, KILLED);
+  relationsOf(words, TARGET).sever(TARGET, WATCHER, KILLED);
   end(words, TARGET, exitEvent('killed', true, 2));
+}
+
+function linkAndSever(words: Int32Array): void {
+  linkFromTarget(words);
+  severAndEnd(words);
 }
 
 /** The steps of NewsTurns; notes the incarnation of each exit, which is 0 for `noActor`. */
@@ -144,7 +156,7 @@ describe.each([['link', true], ['monitor', false]])('a %s', (_, isLink) => {
 });
 
 it('RELATIONS-3: a severed link keeps its reason, whenever that is read', () => {
-  expect(heardIn([(words, { note }) => hear(words, note), severAndEnd])).toEqual(['1']);
+  expect(heardIn([(words, { note }) => hear(words, note), linkAndSever])).toEqual(['1']);
 });
 
 describe('RELATIONS-8: who links again when it hears of an exit hears of the next', () => {
@@ -158,13 +170,9 @@ describe('RELATIONS-8: who links again when it hears of an exit hears of the nex
     const relations = relationsOf(words, WATCHER);
     if (!relations.isLinked(WATCHER, TARGET)) relations.make(WATCHER, TARGET, true);
   });
-  const linkBothWays = (words: Int32Array): void => {
-    relationsOf(words, WATCHER).make(WATCHER, TARGET, true);
-    relationsOf(words, TARGET).make(TARGET, WATCHER, true);
-  };
 
   it('after a severed link', () => {
-    expect(heardIn([relink, severAndEnd])).toEqual(HEARD);
+    expect(heardIn([relink, linkAndSever])).toEqual(HEARD);
   });
 
   it('if both had linked at the same time', () => {
@@ -172,10 +180,6 @@ describe('RELATIONS-8: who links again when it hears of an exit hears of the nex
   });
 
   it('if those two links are severed', () => {
-    const sever = (words: Int32Array): void => {
-      relationsOf(words, TARGET).sever(TARGET, WATCHER, KILLED);
-      end(words, TARGET, exitEvent('killed', true, 2));
-    };
-    expect(heardIn([relink, sever], linkBothWays)).toEqual(HEARD);
+    expect(heardIn([relink, severAndEnd], linkBothWays)).toEqual(HEARD);
   });
 });

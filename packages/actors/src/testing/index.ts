@@ -13,7 +13,8 @@ export type { OrderExploration, OrderOptions, OrderScenario } from './orders.js'
 // Whole clusters from a seed
 export { simulateActors } from './simulation/simulate-actors.js';
 export type { ActorSimulationOptions } from './simulation/simulate-actors.js';
-export type { Breakage } from './simulation/member-system.js';
+export type { Breakage } from './simulation/member-systems.js';
+export type { Steps } from './simulation/woken-system.js';
 
 // Deaths on demand
 export { killWorker } from './kill-worker.js';

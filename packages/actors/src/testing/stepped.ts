@@ -49,6 +49,7 @@ import { Scheduler } from '../worker/scheduler.js';
 import { workerOf, workerThread } from '../worker-threads.js';
 import { PlainEnd } from './end.js';
 import type { SteppedEnd } from './end.js';
+import { copyEncodings, preemptible } from './preemption.js';
 import { SteppedControl } from './stepped-control.js';
 import type { SteppedControlParts } from './stepped-control.js';
 import { SteppedWorker } from './stepped-worker.js';
@@ -73,6 +74,8 @@ export type SteppedOptions = Partial<Omit<MemorySizes, 'node'> & Scheduling> & {
   readonly machine?: Pick<VirtualTime, 'clock' | 'timers'>;
   /** Called whenever a thread that slept would be woken. @default nobody is told */
   readonly onWake?: () => void;
+  /** Called before each atomic access of a thread, in `withPreemption`. @default nobody is told */
+  readonly onAccess?: ((thread: number) => void) | undefined;
   /** Its place in a cluster. @default none */
   readonly place?: SteppedControlParts['place'];
   /** Of workers that a test has in the place of `workers`, and that may be lost. @default none */
@@ -306,9 +309,9 @@ class Stepped implements SteppedSystem {
 
   #threadAt(index: number, runQueue?: WorkerQueue): ActorThread {
     const { clock, timers } = this.#options.machine ?? this.time;
-    const { memory } = this;
+    const { checks, tracer, onWake, onAccess } = this.#options;
+    const memory = onAccess ? preemptible(this.memory, () => onAccess(index)) : this.memory;
     const random = seededRandom((this.#options.seed ?? 0) * 2 * MAX_WORKERS + index);
-    const { checks, tracer } = this.#options;
     const parts = { memory, index, clock, timers, random, runQueue, checks };
     const worker = index === MAIN_THREAD || index === CONTROL_THREAD ? undefined : workerOf(index);
     const thread = threadFor(
@@ -317,7 +320,7 @@ class Stepped implements SteppedSystem {
       (event) => this.events.push(event),
     );
     for (const behaviour of this.#options.behaviours) thread.programFor(behaviour);
-    const { onWake } = this.#options;
+    if (onAccess !== undefined) copyEncodings(thread.codec);
     if (onWake !== undefined) {
       thread.mail.notices.wake = onWake;
       thread.mail.runQueue.onFirst = onWake;
@@ -359,7 +362,7 @@ function mainEnd(thread: ActorThread): SteppedEnd {
 /** The options that are no numbers with a range. */
 const PARTS: readonly string[] = [
   'behaviours', 'arenas', 'scheduler', 'tracer', 'seed', 'checks', 'time', 'machine', 'onWake',
-  'place', 'threads',
+  'onAccess', 'place', 'threads',
 ] satisfies (keyof SteppedOptions)[];
 
 /** @throws ActorsError ACTORS_OPTION_INVALID */

@@ -11,8 +11,8 @@ import type { ActorRef } from '../../contract/ref.js';
 import { ActorsError } from '../../errors.js';
 import { AskLedger } from './ask-ledger.js';
 import { Holder } from './holder.js';
-import { anyOf, ASK_MS_MAX, memberSystem, STALL_MS_MAX } from './member-system.js';
-import type { Breakage } from './member-system.js';
+import { anyOf, ASK_MS_MAX, STALL_MS_MAX } from './member-systems.js';
+import type { MemberSystems } from './member-systems.js';
 import { PairLedger } from './pair-ledger.js';
 import { SingletonTurns } from './singleton-turns.js';
 import { Talker } from './talker.js';
@@ -43,7 +43,7 @@ interface Process {
 /** See the file's header. */
 export class ActorProgram implements ClusterProgram {
   readonly #scene: SimulationScene;
-  readonly #breakage: Breakage;
+  readonly #systems: MemberSystems;
   readonly #pairs: PairLedger;
   readonly #turns: SingletonTurns;
   readonly #asks: AskLedger;
@@ -52,9 +52,9 @@ export class ActorProgram implements ClusterProgram {
   #nodes = 0;
   #lastNumber = 0;
 
-  constructor(scene: SimulationScene, breakage: Breakage) {
+  constructor(scene: SimulationScene, systems: MemberSystems) {
     this.#scene = scene;
-    this.#breakage = breakage;
+    this.#systems = systems;
     this.#pairs = new PairLedger(scene);
     this.#turns = new SingletonTurns(scene.violate);
     this.#asks = new AskLedger(scene, ASK_MS_MAX);
@@ -69,7 +69,7 @@ export class ActorProgram implements ClusterProgram {
     for (;;) {
       const { isHealed } = this.#scene;
       await timers.sleep(process.random.below(isHealed ? PROBE_MS : PAUSE_MS_MAX));
-      if (!this.#scene.isHealed) this.#act(process);
+      if (!this.#scene.isHealed) process.woken.act(() => this.#act(process));
       else if (process.provenMs === 0) await this.#prove(process);
     }
   }
@@ -98,12 +98,13 @@ export class ActorProgram implements ClusterProgram {
 
   finish(): Readonly<Record<string, number>> {
     removeWitness(this.#witness);
-    return { pairs: this.#pairs.count, asks: this.#asks.count, holders: this.#turns.holders };
+    const { holders } = this.#turns;
+    return { pairs: this.#pairs.count, asks: this.#asks.count, holders, ...this.#systems.counts };
   }
 
   async #begin(member: SimulatedMember): Promise<Process> {
     const { id, start, isSpared } = member;
-    const { woken, random } = await memberSystem(member, [Talker, Holder], this.#breakage);
+    const { woken, random } = await this.#systems.start(member, [Talker, Holder]);
     const name = `${id}.${start}`;
     this.#asks.begin(name, member.awakeMs);
     const { singleton } = woken.system;

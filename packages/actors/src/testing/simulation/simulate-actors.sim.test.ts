@@ -32,6 +32,17 @@ test.each([
   }
 });
 
+test.each([
+  ['pairs', 10], ['moves', 4], ['load', 1],
+] as const)('WOKEN-2: %s, with threads that are preempted', async (workload, seeds) => {
+  for (let seed = 1; seed <= seeds; seed += 1) {
+    const { violations, counts } =
+      await simulateActors({ seed, nodes: 3, windows: 1, workload, steps: 'preempted' });
+    expect(violations, `seed ${seed}`).toEqual([]);
+    expect(counts['preemptions']).toBeGreaterThan(0);
+  }
+});
+
 test('CLUSTER-C9: a seed gives the same run again, actors included', async () => {
   const options = { seed: 1, nodes: 3, windows: 1 };
   const first = await simulateActors(options);

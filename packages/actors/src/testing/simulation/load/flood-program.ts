@@ -14,8 +14,8 @@ import type { ActorRef } from '../../../contract/ref.js';
 import type { SteppedSystem } from '../../stepped.js';
 import { AskLedger } from '../ask-ledger.js';
 import { BUFFER_BYTES_MIN, leakOf } from '../leaks.js';
-import { anyOf, ASK_MS_MAX, memberSystem } from '../member-system.js';
-import type { Breakage } from '../member-system.js';
+import { anyOf, ASK_MS_MAX } from '../member-systems.js';
+import type { MemberSystems } from '../member-systems.js';
 import { PairLedger } from '../pair-ledger.js';
 import { Pump } from './pump.js';
 import { Sink } from './sink.js';
@@ -70,7 +70,7 @@ interface Process {
 /** See the file's header. */
 export class FloodProgram implements ClusterProgram {
   readonly #scene: SimulationScene;
-  readonly #breakage: Breakage;
+  readonly #systems: MemberSystems;
   readonly #pairs: PairLedger;
   readonly #asks: AskLedger;
   readonly #processes = new Map<string, Process>();
@@ -81,9 +81,9 @@ export class FloodProgram implements ClusterProgram {
   #isEbbing = false;
   #nodes = 0;
 
-  constructor(scene: SimulationScene, breakage: Breakage) {
+  constructor(scene: SimulationScene, systems: MemberSystems) {
     this.#scene = scene;
-    this.#breakage = breakage;
+    this.#systems = systems;
     this.#pairs = new PairLedger(scene);
     this.#asks = new AskLedger(scene, ASK_MS_MAX);
   }
@@ -96,8 +96,7 @@ export class FloodProgram implements ClusterProgram {
       return this.#isEbbing ? undefined : timers.sleep(WORK_MS);
     };
     watches.add(clock, { process: name, pairs: this.#pairs, violate: this.#scene.violate, work });
-    const { woken: { system }, random } =
-      await memberSystem(member, [Pump, Sink], this.#breakage, SIZES);
+    const { woken: { system }, random } = await this.#systems.start(member, [Pump, Sink], SIZES);
     for (const sink of ['slow', 'idle'] as const)
       system.main.names.register(sink, system.spawn(0, Sink, sink));
     this.#target ??= id;
@@ -141,7 +140,7 @@ export class FloodProgram implements ClusterProgram {
   }
 
   finish(): Readonly<Record<string, number>> {
-    return this.#counts;
+    return { ...this.#counts, ...this.#systems.counts };
   }
 
   /** What a node sends to itself fills its heap by no fault of others. */

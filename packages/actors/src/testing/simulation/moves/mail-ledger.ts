@@ -53,8 +53,16 @@ export class MailLedger {
   /** Sends a line's next message. If `tell` throws it was not taken. */
   send(line: number, tell: (numbered: Numbered) => void): void {
     const { fates, owed } = this.#at(line);
-    tell({ line, number: fates.length });
-    owed.add(fates.push(undefined) - 1);
+    // First, for it may have its fate before `tell` returns.
+    const number = fates.push(undefined) - 1;
+    owed.add(number);
+    try {
+      tell({ line, number });
+    } catch (error) {
+      fates.pop();
+      owed.delete(number);
+      throw error;
+    }
   }
 
   handled({ line, number }: Numbered, life: Life): void {

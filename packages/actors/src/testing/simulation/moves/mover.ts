@@ -10,7 +10,7 @@ import { ActorsError } from '../../../errors.js';
 import { shardOf } from '../../../remote/shard-map.js';
 import { child, supervisor } from '../../../supervisor-spec.js';
 import type { AskLedger } from '../ask-ledger.js';
-import { anyOf } from '../member-system.js';
+import { anyOf } from '../member-systems.js';
 import type { WokenSystem } from '../woken-system.js';
 import { Courier } from './courier.js';
 import { leakOf } from '../leaks.js';
@@ -79,8 +79,8 @@ export class Mover {
   }
 
   /** One thing that a program does. It may find mailboxes full and actors ended. */
-  async act(): Promise<void> {
-    await this.#succeeds(() => this.#choose());
+  act(): void {
+    this.#parts.woken.act(() => void this.#succeeds(() => this.#choose()));
   }
 
   /** Asks who is in each of PLACES: the numbers of their starts, undefined without an answer. */

@@ -12,8 +12,8 @@ import type {
 } from '@ganglion/distribution/testing';
 import { textOf } from '../../../errors.js';
 import { AskLedger } from '../ask-ledger.js';
-import { anyOf, ASK_MS_MAX, memberSystem, STALL_MS_MAX } from '../member-system.js';
-import type { Breakage } from '../member-system.js';
+import { anyOf, ASK_MS_MAX, STALL_MS_MAX } from '../member-systems.js';
+import type { MemberSystems } from '../member-systems.js';
 import { BondLedger } from './bond-ledger.js';
 import { Courier } from './courier.js';
 import { MailLedger } from './mail-ledger.js';
@@ -49,7 +49,7 @@ interface Process {
 /** See the file's header. */
 export class MovesProgram implements ClusterProgram {
   readonly #scene: SimulationScene;
-  readonly #breakage: Breakage;
+  readonly #systems: MemberSystems;
   readonly #ledgers: Ledgers;
   readonly #asks: AskLedger;
   readonly #processes = new Map<string, Process>();
@@ -59,10 +59,10 @@ export class MovesProgram implements ClusterProgram {
   #soundUntilMs: number | undefined;
   #rival: 'toCome' | 'trying' | 'over' = 'toCome';
 
-  constructor(scene: SimulationScene, breakage: Breakage) {
+  constructor(scene: SimulationScene, systems: MemberSystems) {
     const { violate } = scene;
     this.#scene = scene;
-    this.#breakage = breakage;
+    this.#systems = systems;
     this.#asks = new AskLedger(scene, ASK_MS_MAX);
     this.#ledgers = {
       bonds: new BondLedger(scene), mail: new MailLedger(scene), turns: new PlaceTurns(violate),
@@ -76,7 +76,7 @@ export class MovesProgram implements ClusterProgram {
     const name = `${id}.${start}`;
     watches.add(parts.clock, { ...this.#ledgers, process: name, timers: parts.timers });
     const behaviours = [Courier, Partner, Resident];
-    const { woken, random } = await memberSystem(member, behaviours, this.#breakage, SIZES);
+    const { woken, random } = await this.#systems.start(member, behaviours, SIZES);
     const nodes = (): readonly string[] => [...this.#processes.keys()];
     const mover = new Mover({ name, woken, random, asks: this.#asks, nodes, note, violate });
     const leave = (): void => member.leave(() => this.#leave(process, woken.system.leave));
@@ -88,13 +88,13 @@ export class MovesProgram implements ClusterProgram {
     const isBusy = (): boolean => clock.monotonicMs() < (this.#soundUntilMs ?? 0);
     for (;;) {
       await parts.timers.sleep(random.below(PAUSE_MS_MAX[isBusy() ? 'sound' : 'faulty']));
-      if (isBusy()) void mover.act();
+      if (isBusy()) mover.act();
       else if (this.#scene.isHealed) await this.#survey(process);
       else {
         const chosen = random.below(RARE);
         if (chosen === 0) leave();
         else if (chosen === 1 && !isSpared) woken.stall(random.below(STALL_MS_MAX));
-        else void mover.act();
+        else mover.act();
       }
     }
   }
@@ -126,7 +126,8 @@ export class MovesProgram implements ClusterProgram {
 
   finish(): Readonly<Record<string, number>> {
     const { mail, bonds, turns: { moves } } = this.#ledgers;
-    return { ...mail.counts, moves, bonds: bonds.count, leaves: this.#leaves };
+    const leaves = this.#leaves;
+    return { ...mail.counts, moves, bonds: bonds.count, leaves, ...this.#systems.counts };
   }
 
   /** Once in each healing. What is still to come of it, or undefined. */

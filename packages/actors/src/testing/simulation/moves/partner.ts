@@ -4,6 +4,7 @@
  */
 import { actor } from '../../../behaviour.js';
 import type { ActorRef } from '../../../contract/ref.js';
+import { ActorsError } from '../../../errors.js';
 import type { Side } from './bond-ledger.js';
 import { watches } from './watch.js';
 
@@ -21,6 +22,15 @@ interface PartnerState {
   readonly second?: ActorRef<typeof messages>;
 }
 
+/** To an actor that may end at any time. */
+function offer(tell: () => void): void {
+  try {
+    tell();
+  } catch (error) {
+    if (!(error instanceof ActorsError && error.code === 'ACTORS_EXITED')) throw error;
+  }
+}
+
 export const Partner = actor(import.meta.url, 'Partner', {
   init: (self, given: PartnerArguments): PartnerState => {
     const { bonds, process } = watches.of(self);
@@ -33,7 +43,7 @@ export const Partner = actor(import.meta.url, 'Partner', {
     self.monitor(second);
     self.link(second);
     side.isLinked = true;
-    second.tell.linked();
+    offer(() => second.tell.linked());
     self.after(given.lifeMs, self.ref).part();
     return { side, second };
   },
@@ -41,7 +51,7 @@ export const Partner = actor(import.meta.url, 'Partner', {
   receive: {
     linked: ({ state }): void => void (state.side.isLinked = true),
     part: ({ state: { second }, random, ref }): void => {
-      if (second?.alive === true) (random.below(2) === 0 ? second : ref).tell.quit();
+      if (second?.alive === true) offer(() => (random.below(2) === 0 ? second : ref).tell.quit());
     },
     quit: (self): void => {
       watches.of(self).bonds.end(self.state.side);

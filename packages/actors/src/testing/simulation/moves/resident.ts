@@ -2,6 +2,7 @@
 import { actor } from '../../../behaviour.js';
 import type { Self } from '../../../contract/behaviour.js';
 import { buffer, ref, reply, u32 } from '../../../kinds.js';
+import { WANTED_ERROR } from '../member-systems.js';
 import { checkBytes } from './courier.js';
 import type { Numbered } from './mail-ledger.js';
 import type { Life } from './place-turns.js';
@@ -44,7 +45,7 @@ export const Resident = actor(import.meta.url, 'Resident', {
     work: (self, { ms }) => watches.of(self).timers.sleep(ms),
     quit: (self) => self.stop(),
     fail: () => {
-      throw new Error('failed on request');
+      throw new Error(WANTED_ERROR);
     },
   },
 });

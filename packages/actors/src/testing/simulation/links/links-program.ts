@@ -1,0 +1,116 @@
+/**
+ * Actor systems on the machines of a simulated cluster in which actors begin and end all the time,
+ * amid mail, monitors and links (keeper.ts): so that each of those meets each other in its midst.
+ *
+ * LINKS-1: unless a node is lost, each message is handled or comes back, also if its actor ends
+ *   (PAIRS-2); and when all is quiet nothing of the ended stays (LEAKS-1).
+ */
+import type {
+  ClusterProgram, SimulatedMember, SimulationScene,
+} from '@ganglion/distribution/testing';
+import type { SteppedSystem } from '../../stepped.js';
+import { AskLedger } from '../ask-ledger.js';
+import { leakOf } from '../leaks.js';
+import { anyOf, ASK_MS_MAX } from '../member-systems.js';
+import type { MemberSystems } from '../member-systems.js';
+import { PairLedger } from '../pair-ledger.js';
+import { Keeper, KEEPERS } from './keeper.js';
+import { LifeLedger } from './life-ledger.js';
+import { Mayfly } from './mayfly.js';
+import { watches } from './watch.js';
+
+/** So that nothing runs out: what happens then has tests of its own. */
+const SIZES = { maxActors: 4_000, slots: 16_384, relations: 16_384, timers: 512, names: 512 };
+const PAUSE_MS_MAX = 100;
+const MOVES_MAX = 12;
+
+interface Process {
+  /** Node and start. */
+  readonly name: string;
+  readonly system: SteppedSystem;
+}
+
+/** See the file's header. */
+export class LinksProgram implements ClusterProgram {
+  readonly #scene: SimulationScene;
+  readonly #systems: MemberSystems;
+  readonly #lives: LifeLedger;
+  readonly #pairs: PairLedger;
+  readonly #asks: AskLedger;
+  readonly #processes = new Map<string, Process>();
+  #nodes = 0;
+  #window = 0;
+
+  constructor(scene: SimulationScene, systems: MemberSystems) {
+    this.#scene = scene;
+    this.#systems = systems;
+    this.#lives = new LifeLedger(scene);
+    this.#pairs = new PairLedger(scene);
+    this.#asks = new AskLedger(scene, ASK_MS_MAX);
+  }
+
+  async run(member: SimulatedMember): Promise<void> {
+    const { id, start, parts: { clock, timers } } = member;
+    const name = `${id}.${start}`;
+    watches.add(clock, {
+      node: id, process: name, lives: this.#lives, pairs: this.#pairs, asks: this.#asks,
+      nodes: () => [...this.#processes.keys()],
+      openPair: (text) => this.#openPair(name, text),
+    });
+    const { woken, random } = await this.#systems.start(member, [Keeper, Mayfly], SIZES);
+    const { system } = woken;
+    this.#nodes = member.nodes;
+    this.#asks.begin(name, member.awakeMs);
+    this.#processes.set(id, { name, system });
+    const keepers = KEEPERS.map((_name, worker) => system.spawn(worker, Keeper));
+    for (const [n, keeper] of keepers.entries()) system.main.names.register(KEEPERS[n], keeper);
+    for (;;) {
+      await timers.sleep(random.below(PAUSE_MS_MAX));
+      const times = 1 + random.below(MOVES_MAX);
+      if (this.#scene.isHealed) continue;
+      woken.act(() => {
+        const keeper = anyOf(keepers, random);
+        if (keeper.room > 0) keeper.tell.play({ times });
+      });
+    }
+  }
+
+  crashed(id: string): void {
+    const name = this.#processes.get(id)?.name ?? '';
+    this.#processes.delete(id);
+    for (const ledger of [this.#lives, this.#pairs, this.#asks]) ledger.ended(name);
+  }
+
+  missing(): string | undefined {
+    const { size } = this.#processes;
+    if (size < this.#nodes) return `actors run on ${size} nodes`;
+    return this.#asks.missing(Infinity) ?? this.#lives.missing() ?? this.#pairs.missing() ??
+      this.#leak();
+  }
+
+  checkWindow(): void {
+    this.#window += 1;
+    this.#pairs.settle();
+    this.#lives.settle();
+  }
+
+  finish(): Readonly<Record<string, number>> {
+    return { ...this.#lives.counts, asks: this.#asks.count, ...this.#systems.counts };
+  }
+
+  #openPair(process: string, text: string): number {
+    const window = this.#window;
+    const isOwed = (): boolean => window === this.#window && !this.#lives.hasLostNode;
+    return this.#pairs.open(process, text, isOwed);
+  }
+
+  #leak(): string | undefined {
+    // Its own; of each keeper a stand-in as a sender, and one for each that has looked for it.
+    const actorsMax = { Keeper: KEEPERS.length * (1 + this.#nodes * (1 + KEEPERS.length)) };
+    for (const { name, system } of this.#processes.values()) {
+      const leak = leakOf(system, actorsMax, this.#nodes);
+      if (leak !== undefined) return `${name} keeps ${leak}`;
+    }
+    return undefined;
+  }
+}

@@ -159,6 +159,15 @@ it('RELATIONS-3: a severed link keeps its reason, whenever that is read', () => 
   expect(heardIn([(words, { note }) => hear(words, note), linkAndSever])).toEqual(['1']);
 });
 
+it('RELATIONS-3: who severs a link does not hear of the exit that has waited for it', () => {
+  const heard = heardIn([(words) => relationsOf(words, WATCHER).sever(WATCHER, TARGET, KILLED)],
+    (words) => {
+      linkFromTarget(words);
+      relationsOf(words, TARGET).exits.exited(TARGET, KILLED);
+    });
+  expect(heard).toEqual(['']);
+});
+
 describe('RELATIONS-8: who links again when it hears of an exit hears of the next', () => {
   /** Among what is heard. */
   const RELINKED = -1;

@@ -19,12 +19,18 @@ export const Mortal = actor(import.meta.url, 'Mortal', {
 /** Outlives its links, and keeps the reasons. */
 export const Hearer = actor(import.meta.url, 'Hearer', {
   init: (): string[] => [],
-  messages: { link: Other, linkAndKill: Other, heard: reply(value<string[]>()) },
+  messages: {
+    link: Other, linkAndKill: Other, linkAndStop: Other, heard: reply(value<string[]>()),
+  },
   receive: {
     link: (self, { other }) => self.link(other),
     linkAndKill: (self, { other }) => {
       self.link(other);
       self.exit(other, 'killed');
+    },
+    linkAndStop: (self, { other }) => {
+      self.link(other);
+      self.stop();
     },
     heard: (self, message) => message.reply(self.state),
   },
@@ -99,4 +105,37 @@ test.for(['tree', 'actor'])('WATCH-1: the end of a supervised %s passes a node',
     await a.time.run(0);
   }
   expect(other.alive).toBe(false);
+});
+
+test('BOND-6: an exit that waits for a lookup leaves no link on one node alone', async () => {
+  const { nodes, a, b } = cluster();
+  const spec = supervisor({ children: [child('x', Hearer)] });
+  const hearer = (await settled(nodes, a.supervise('T', spec))).ref('x');
+  const far = (await settled(nodes, b.supervise('T', spec))).ref('x');
+  b.main.names.register('x', far);
+  const known = a.actorOn('b', 'x', Hearer);
+  await nodes.settle();
+  hearer.tell.linkAndStop({ other: a.actorOn('b', 'x', Hearer) });
+  hearer.tell.link({ other: known });
+  // Its next life has linked before any frame moves.
+  await a.settle();
+  await pass(nodes, 1_000, 100);
+  expect(await settled(nodes, far.ask.heard())).toEqual(['exited normal']);
+  b.exit(far, 'killed');
+  await pass(nodes, 1_000, 100);
+  expect(await settled(nodes, hearer.ask.heard())).toEqual(['exited killed']);
+});
+
+test('BOND-6: a link of the same life is not told again', async () => {
+  const { nodes, a, b } = cluster();
+  const spec = supervisor({ children: [child('x', Hearer)] });
+  const hearer = (await settled(nodes, a.supervise('T', spec))).ref('x');
+  const far = b.spawn(0, Hearer);
+  b.main.names.register('x', far);
+  const [first, second] = [a.actorOn('b', 'x', Hearer), a.actorOn('b', 'x', Hearer)];
+  hearer.tell.link({ other: first });
+  await nodes.settle();
+  hearer.tell.linkAndStop({ other: second });
+  await pass(nodes, 1_000, 100);
+  expect(await settled(nodes, far.ask.heard())).toEqual(['exited normal']);
 });

@@ -14,6 +14,10 @@
  * BOND-5: a new link or an exit costs the same however many links the stand-in has. All are read
  *   only at the signal `related`, as after an unlink, which does not say whose it was. A new link
  *   of an actor that has exited before does look at each other stand-in of the same actor.
+ * BOND-6: an exit that has waited for a lookup ends the link of a later life on the other node,
+ *   which is told of that link again.
+ * BOND-7: a stand-in that follows a name or a key leaves the last exit of an actor to its watch.
+ *   Who heard of it before would link again to the same actor, and hear of it twice.
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import { exitEvent, readExit } from '../exit-event.js';
@@ -82,7 +86,7 @@ export class Bonds {
     // Of an actor that has ended that node hears by its watch.
     if (frame.fromHigh >>> 16 !== peer.number || !thread.isAlive(own.low, own.high)) return;
     if (frame.kind === FrameKind.unlink)
-      for (const standIn of peer.standInsOf(other)) this.#end(standIn, own, frame.detail);
+      for (const standIn of peer.standInsOf(other)) this.#end(standIn, own, frame);
     else if (peer.unlinks.crosses(frame, other)) return;
     else if (!this.#link(peer, own, frame) && frame.detail === NO_EXIT) this.#refuse(peer, frame);
     // A stand-in passes links on, as it does mail.
@@ -143,10 +147,21 @@ export class Bonds {
       const kind = wasKnown ? FrameKind.unlink : FrameKind.link;
       const exit = exitEvent(standIn.peer.reasonFor(reason), true, incarnation);
       this.#tell(kind, standIn, other, exit);
+      if (!thread.isAlive(other.low, other.high)) continue;
+      if (!wasKnown) this.#tellAgainBeside(standIn, other);
       // The link of its next life may have been seen already, and taken for this one.
-      if (wasKnown && thread.isAlive(other.low, other.high) && relations.isLinked(standIn, other))
+      else if (relations.isLinked(standIn, other))
         mail.notices.signal(standIn.low, standIn.high, Signal.related);
     }
+  }
+
+  /** See BOND-6. */
+  #tellAgainBeside(standIn: StandIn, own: IdWords): void {
+    const { relations } = this.#parts.thread;
+    const key = idKey(own.low, own.high);
+    const twin = othersOf(standIn).find((other) =>
+      this.#known.get(other)?.has(key) === true && relations.unreadExit(other, own) === NO_EXIT);
+    if (twin !== undefined) this.#tell(FrameKind.link, twin, own, NO_EXIT);
   }
 
   #takeNews(standIn: StandIn): readonly News[] {
@@ -176,7 +191,7 @@ export class Bonds {
     if (standIn === undefined) return false;
     const isMade = linked !== undefined || relations.make(standIn, own, true) !== 0;
     if (isPassing) standIns.ended(standIn, { ...readExit(exit), text: '' });
-    else if (exit !== NO_EXIT) this.#end(standIn, own, exit);
+    else if (exit !== NO_EXIT) this.#end(standIn, own, { number, detail: exit });
     else if (isMade) {
       this.#known.getOrInsertComputed(standIn, () => new Map()).set(idKey(own.low, own.high), own);
     }
@@ -189,11 +204,14 @@ export class Bonds {
     return peer.firstOf(other, (standIn) => standIn.low === low);
   }
 
-  #end(standIn: StandIn, own: IdWords, exit: number): void {
-    const { relations } = this.#parts.thread;
+  #end(standIn: StandIn, own: IdWords, told: Pick<ToldLink, 'number' | 'detail'>): void {
+    const { thread: { relations }, border, standIns } = this.#parts;
+    const { number, detail: exit } = told;
+    const isLast = number < 0;
     this.#known.get(standIn)?.delete(idKey(own.low, own.high));
     if (exit === NO_EXIT) relations.unlink(standIn, own);
-    else relations.sever(standIn, own, exit);
+    else if (!border.follows(standIn)) relations.sever(standIn, own, exit);
+    else if (!isLast) relations.sever(standIn, own, standIns.countedOn(standIn, exit)); // BOND-7
   }
 
   #refuse(peer: Peer, { low, high, fromLow, fromHigh }: Frame): void {

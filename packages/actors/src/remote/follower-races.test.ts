@@ -4,9 +4,12 @@ import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { ref, reply, value } from '../kinds.js';
+import { RelationTelling } from '../relation-telling.js';
+import { Relations } from '../relations.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
+import { ReadyBlocks } from './ready-blocks.js';
 import { ShardActors } from './shard-actors.js';
 
 const Other = { other: ref() };
@@ -43,8 +46,24 @@ export const Hearer = actor(import.meta.url, 'Hearer', {
   exited: (self, { reason }) => void self.state.push(`exited ${reason}`),
 });
 
+/** Links again at each exit, and keeps the numbers of the starts that it hears of. */
+export const Relinker = actor(import.meta.url, 'Relinker', {
+  init: (self, other: ActorRef): string[] => {
+    self.link(other);
+    self.monitor(other);
+    return [];
+  },
+  messages: { heard: reply(value<string[]>()) },
+  receive: { heard: (self, message) => message.reply(self.state.toSorted()) },
+  down: (self, { incarnation }) => void self.state.push(`down ${incarnation}`),
+  exited: (self, { ref: other, incarnation }) => {
+    self.state.push(`exited ${incarnation}`);
+    self.link(other);
+  },
+});
+
 function cluster() {
-  const behaviours = [Mortal, Hearer, Keyed, Parting];
+  const behaviours = [Mortal, Hearer, Keyed, Parting, Relinker];
   const nodes = steppedCluster(['a', 'b', 'c'], { behaviours, workers: 1 });
   const [a, b, c] = [nodes.system('a'), nodes.system('b'), nodes.system('c')];
   return { nodes, a, b, c, hearer: a.spawn(0, Hearer) };
@@ -188,4 +207,71 @@ test('WHEREABOUTS-7: a signal is for the actor that was found, not for the next'
   await settled(nodes, registered);
   await nodes.settle();
   expect(next.alive).toBe(true);
+});
+
+test('WATCH-4: a singleton that starts again at once is not taken for lost', async () => {
+  const { nodes, a, b, hearer } = cluster();
+  const own = b.singleton('s', Mortal);
+  await pass(nodes, 1_000, 100);
+  hearer.tell.monitor({ other: a.singleton('s', Mortal) });
+  await pass(nodes, 1_000, 100);
+  // The worker tells its own node's deputy, and stands still before that of the other node.
+  const { telling } = b.workers[0].thread.relations;
+  const queue = vi.spyOn(telling, 'queue').mockReturnValue()
+    .mockImplementationOnce(RelationTelling.prototype.queue);
+  own.tell.stop();
+  await pass(nodes, 10);
+  const [, ...held] = queue.mock.calls;
+  queue.mockRestore();
+  for (const call of held) telling.queue(...call);
+  await pass(nodes, 1_000, 100);
+  expect([held.length, await settled(nodes, hearer.ask.heard())]).toEqual([1, ['normal']]);
+});
+
+test('BOND-7: who links again to a singleton hears each end once, by its number', async () => {
+  const { nodes, a, b } = cluster();
+  const own = b.singleton('s', Mortal);
+  await pass(nodes, 1_000, 100);
+  const relinker = a.spawn(0, Relinker, a.singleton('s', Mortal));
+  await pass(nodes, 1_000, 100);
+  // Its worker runs between any two frames that sever a link.
+  const { sever } = Relations.prototype;
+  const spy = vi.spyOn(Relations.prototype, 'sever');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: Relations, ...given) {
+    sever.apply(this, given);
+    a.step(0);
+  });
+  for (let ends = 0; ends < 2; ends++) {
+    own.tell.stop();
+    await pass(nodes, 1_000, 100);
+  }
+  expect(await settled(nodes, relinker.ask.heard()))
+    .toEqual(['down 1', 'down 2', 'exited 1', 'exited 2']);
+});
+
+/** The next exit that a deputy has is told after the links. */
+function postponeWatch(): void {
+  const spy = vi.spyOn(ReadyBlocks.prototype, 'thinOutLinks');
+  onTestFinished(() => spy.mockRestore());
+  let left = 2;
+  spy.mockImplementation((before) => before !== 'ends' || left-- <= 0);
+}
+
+test.for(['before', 'after'])('STAND-IN-3: links count starts on, %s monitors', async (when) => {
+  const { nodes, a, b } = cluster();
+  const spec = supervisor({ maxRestarts: 1, children: [child('x', Mortal)] });
+  const own = b.singleton('Tree', spec).ref('x');
+  await pass(nodes, 1_000, 100);
+  const other = a.singleton('Tree', spec).ref('x');
+  const relinker = a.spawn(0, Relinker, other);
+  await pass(nodes, 1_000, 100);
+  // The second end is the tree's, and the third that of the first start of a new actor.
+  for (let ends = 0; ends < 3; ends++) {
+    if (ends === 2 && when === 'before') postponeWatch();
+    own.tell.stop();
+    await pass(nodes, 3_000, 100);
+  }
+  expect(await settled(nodes, relinker.ask.heard()))
+    .toEqual(['down 1', 'down 2', 'down 3', 'exited 1', 'exited 2', 'exited 3']);
 });

@@ -165,7 +165,9 @@ export class Reception {
         return;
       case FrameKind.end:
         for (const standIn of peer.standInsOf(frame)) parts.end(standIn, exitOf(frame));
-        if (own !== undefined) parts.clusterActors.once.ended(own);
+        if (own === undefined) return;
+        if (peer === parts.peers.self) parts.watches.ended(own, exitOf(frame));
+        parts.clusterActors.once.ended(own);
         return;
       case FrameKind.pause:
       case FrameKind.resume:

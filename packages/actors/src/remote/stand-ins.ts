@@ -16,7 +16,7 @@
 import { idKey, indexOfId } from '../actor-id.js';
 import { ActorsError } from '../errors.js';
 import type { ActorsErrorCode } from '../errors.js';
-import { exitEvent, isSameExit } from '../exit-event.js';
+import { exitEvent, isSameExit, readExit } from '../exit-event.js';
 import { createFinalEnd, failureText, freeArgs } from '../final-end.js';
 import type { FinalEnd } from '../final-end.js';
 import { ActorBlock } from '../layouts.js';
@@ -251,6 +251,14 @@ export class StandIns {
     Atomics.store(words, block + word.exitReason, reasonNumber(reason));
     Atomics.store(words, block + word.incarnation, hasRun ? incarnation + 1 : incarnation);
     relations.exits.exitedForMonitors(standIn, eventOf(exit, incarnation));
+  }
+
+  /** An exit that a link has told, with the number that monitors hear of it (STAND-IN-3). */
+  countedOn({ index, lastExit }: StandIn, exit: number): number {
+    const { reason, incarnation } = readExit(exit);
+    const starts = this.#thread.words[this.#thread.blockOf(index) + word.incarnation];
+    const ended = isSameExit(lastExit, exit) ? starts - 1 : starts;
+    return exitEvent(reason, true, Math.max(incarnation, ended));
   }
 
   /** The actor has ended for good, or there is none. */

@@ -8,6 +8,8 @@
  *   the last of several exits is told, and an end as `noActor`. Many such actors take turns.
  * WATCH-3 (ACTORS-T1): a look tells the exits that it finds. Those that come meanwhile are the next
  *   one's: it would not end while the workers are as fast as this thread.
+ * WATCH-4: the other nodes are told of an end before this one gives the actor's names to the next,
+ *   also if its worker has not come to their monitors yet. They would take it for lost.
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import type { ExitRecord } from '../exit-event.js';
@@ -22,6 +24,7 @@ import type { Peer } from './peer.js';
 import type { ReadyBlocks } from './ready-blocks.js';
 import { ifRoom } from './stand-ins.js';
 import { sweep } from './sweep.js';
+import type { ToldExit } from './told-exit.js';
 
 /** A search for a free monitor reads them all. */
 const RETRY_MS = 100;
@@ -111,6 +114,15 @@ export class Watches {
     for (const peer of watched.peers) this.#tellNews(peer);
     for (const peer of watched.peers)
       this.#tellEnd(peer, own, watched.unrecorded?.has(peer) === true ? NO_ACTOR : watched.last);
+  }
+
+  /** This node has heard of the end of an actor of its own (WATCH-4). */
+  ended(own: IdWords, { reason, incarnation = 0, hasRun }: ToldExit): void {
+    const watched = this.#watched.get(idKey(own.low, own.high));
+    // It may have come too late for the reason, unlike the others.
+    if (watched === undefined || incarnation === 0) return;
+    for (const peer of watched.peers) this.#tellNews(peer);
+    for (const peer of watched.peers) this.#tellEnd(peer, own, { reason, incarnation, hasRun });
   }
 
   /** A node is gone. */

@@ -108,6 +108,8 @@ export interface ClusterSeat {
   lease(name: string, signal?: AbortSignal): Promise<Lease>;
   /** Resolves when a majority has answered since the call, or rejects. It changes nothing. */
   confirm(): Promise<void>;
+  /** Takes no more frames, so that they come back to their senders. Called before `leave`. */
+  stopReceiving?(): void;
   /** Leaves the cluster for good. Rejects if nobody can decide now; that may yet be done later. */
   leave(): Promise<void>;
   close(): Promise<void>;

@@ -10,8 +10,9 @@
  *   its load. Nothing waits for that: one of them may just have died.
  * SHUTDOWN-5: they hear of a shutdown in the stop of a leave as of `nodeLost`. A supervisor would
  *   else take an actor that is linked to it for done.
- * SHUTDOWN-6: a leave gives up the mail for actors that were not found in time while the node is
- *   still a member, so that it can go back, and what has waited behind it can leave (LOOKUP-1).
+ * SHUTDOWN-6: before a leave is decided the node takes no more frames, and gives up the mail for
+ *   actors that were not found. What it returns then, and what has waited behind that mail
+ *   (LOOKUP-1), has a moment to arrive while it is still a member.
  * SHUTDOWN-7: what is still here when the links have closed is refused, and so counted.
  */
 import { indexOfId } from '../actor-id.js';
@@ -119,10 +120,11 @@ export class Departure {
 
   /** See SHUTDOWN-7. */
   afterLinks(): void {
-    const { peers, standIns, reception } = this.#parts;
+    const { peers, standIns, reception, letters } = this.#parts;
     for (const peer of peers.all)
       for (const parcel of peer.takeWaiting()) reception.returned(peer.id, parcel, 'notDelivered');
-    while (reception.isBusy) reception.step();
+    letters.waiting.close();
+    while (reception.isBusy || reception.waits) reception.step();
     this.#refuse(standIns.withMail);
   }
 
@@ -153,18 +155,17 @@ export class Departure {
     const { thread, seat, peers, outgoing, incoming, handOns } = this.#parts;
     await drain(thread, peers, () => this.#hasMail() || outgoing.held.awaitsActor ||
       this.#isSearching || handOns.areOpen || incoming.waitsFor((own) => this.#isPassedOn(own)));
-    await this.#giveSearchesUp();
+    await this.#returnRest();
     return seat.leave().then(() => void (this.isOut = true), (error: unknown) =>
       `node ${seat.id} has stopped, and the others may still count on it: ${textOf(error)}`);
   }
 
   /** See SHUTDOWN-6. */
-  async #giveSearchesUp(): Promise<void> {
-    const { thread: { clock, timers }, peers, standIns } = this.#parts;
-    const unfound = standIns.withMail.filter(({ actor }) => actor === undefined);
-    if (unfound.length === 0) return;
-    this.#refuse(unfound);
-    await drain({ clock, timers, askTimeoutMs: SEARCH_MS }, peers, () => this.#hasMail());
+  #returnRest(): Promise<void> {
+    const { thread: { clock, timers }, seat, peers, standIns } = this.#parts;
+    seat.stopReceiving?.();
+    this.#refuse(standIns.withMail.filter(({ actor }) => actor === undefined));
+    return drain({ clock, timers, askTimeoutMs: SEARCH_MS }, peers, () => this.#hasMail());
   }
 
   /** See SHUTDOWN-3. Until mail has been looked at, its stand-in may still have the last actor. */

@@ -1,5 +1,5 @@
 /** The stop of a node whose worker does nothing, and to which the test plays another. */
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { ActorRef } from '../contract/ref.js';
 import { countDeadLetters } from '../dead-letters.js';
 import { FAR, far, fillHeap, Link, Total } from '../fixtures/near-node.js';
@@ -193,6 +193,44 @@ test('SHUTDOWN-6: a leave returns what it cannot pass on, while it is a member',
   void control.leave();
   await pass(5_200);
   expect(leaves).toEqual([failedOutcome('ACTORS_UNREACHABLE', '')[1][0]]);
+});
+
+test('SHUTDOWN-6: what the last frame has sent back arrives before the decision', async () => {
+  const { link, control, tell, pass } = scene();
+  const leave = vi.spyOn(link, 'leave');
+  link.stopReceiving = () => {
+    link.bufferedBytes = () => 1_000;
+    tell(NOBODY);
+  };
+  void control.leave();
+  await pass(500);
+  expect(leave).not.toHaveBeenCalled();
+  link.bufferedBytes = () => 0;
+  await pass(10);
+  expect(leave).toHaveBeenCalledOnce();
+});
+
+test('SHUTDOWN-7: letters for an actor whose worker has ended are all counted', async () => {
+  const { system, link, control, pass } = scene();
+  const sender = system.spawn(0, Total);
+  system.spawnOn('far', Total);
+  await pass(5);
+  link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+  const { low: fromLow, high: fromHigh } = idOf(sender);
+  const number = 1 + link.last(FrameKind.behaviour).number;
+  const fields = { ...far(7), number, fromLow, fromHigh, payload: new Uint8Array(4) };
+  const count = 4 * AHEAD_MAX;
+  link.close = async () => {
+    for (let n = 0; n < count; n++) link.receive(FrameKind.bounce, fields);
+  };
+  // The last thing that the exchange does: a real control thread takes no step after it.
+  const counts: number[] = [];
+  const last = vi.spyOn(RemoteAsks.prototype, 'close')
+    .mockImplementationOnce(() => void counts.push(countDeadLetters(system.memory).waiting));
+  onTestFinished(() => last.mockRestore());
+  control.stop();
+  await pass(100);
+  expect(counts).toEqual([count]);
 });
 
 test('DRAIN-1: mail that waits for room in a stand-in holds up a leave', async () => {

@@ -147,6 +147,10 @@ class MemberSeat implements ClusterSeat {
     });
   }
 
+  stopReceiving(): void {
+    this.#links?.stopReceiving();
+  }
+
   leave(): Promise<void> {
     return this.#cluster.leave();
   }

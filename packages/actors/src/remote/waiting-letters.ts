@@ -50,6 +50,7 @@ export class WaitingLetters {
   /** By the `idKey` of the sender, in the order of their turns. None is empty. */
   readonly #lines = new Map<number, Line>();
   #bytes = 0;
+  #isClosed = false;
 
   constructor(thread: ActorThread) {
     this.#thread = thread;
@@ -90,6 +91,11 @@ export class WaitingLetters {
     }
   }
 
+  /** Nobody makes room any more: from now on none waits, and a retry posts all that it looks at. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
   /** False if the first of a line goes on waiting. */
   #settle(line: Line, first: Waiting, failed: (node: string, text: string) => void): boolean {
     try {
@@ -104,7 +110,7 @@ export class WaitingLetters {
 
   #post({ low, high }: IdWords, frame: Frame, post: Post): boolean {
     const thread = this.#thread;
-    if (!thread.isAlive(low, high)) return post(frame, false);
+    if (this.#isClosed || !thread.isAlive(low, high)) return post(frame, false);
     const block = thread.blockOf(low);
     const queued = Atomics.load(thread.words, block + remoteDebt);
     if (queued >= thread.memory.sizes.mailboxCapacity + AHEAD_MAX) return false;

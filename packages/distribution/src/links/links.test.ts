@@ -131,6 +131,22 @@ describe('CLUSTER-C8: links()', () => {
     expect([told.length, seen.frames]).toEqual([14, 3]);
   });
 
+  it('leave frames with their sender once they stop receiving, and go on sending', async () => {
+    const { told, start, pass } = linkScene();
+    const [a, b] = [await start('a'), await start('b')];
+    a.send('b', bytes('1'));
+    await pass(50);
+    b.stopReceiving();
+    await pass(1);
+    a.send('b', bytes('2'));
+    b.send('a', bytes('3'));
+    await pass(1_000);
+    expect([a.bufferedBytes('b'), b.bufferedBytes('a')]).toEqual([1, 0]);
+    a.forget('b');
+    await pass(50);
+    expect(told).toEqual(['a to b: 1', 'b to a: 3', 'notDelivered b: 2']);
+  });
+
   it('write at a flush what waits, and what follows it later and in order', async () => {
     const { network, told, start, pass } = linkScene();
     const seen = { frames: 0 };

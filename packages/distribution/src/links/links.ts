@@ -56,6 +56,8 @@ export interface Links {
   readonly refusals: Readonly<Record<LinkRefusal, number>>;
   /** The peer of the last of them for each reason, as `Connection.remote`. */
   readonly refusedPeers: Readonly<Partial<Record<LinkRefusal, string>>>;
+  /** Takes no more frames, for good: they stay with their senders. Sending goes on. */
+  stopReceiving(): void;
   /** Gives every node up; resolves when all that waited has come back. */
   stop(): Promise<void>;
 }
@@ -158,6 +160,10 @@ class NodeLinks implements Links {
 
   refuse(from: string): void {
     this.#arrivals.refuse(from);
+  }
+
+  stopReceiving(): void {
+    this.#arrivals.stop();
   }
 
   async stop(): Promise<void> {

@@ -16,8 +16,6 @@
  *   of an actor that has exited before does look at each other stand-in of the same actor.
  * BOND-6: an exit that has waited for a lookup ends the link of a later life on the other node,
  *   which is told of that link again.
- * BOND-7: a stand-in that follows a name or a key leaves the last exit of an actor to its watch.
- *   Who heard of it before would link again to the same actor, and hear of it twice.
  */
 import { idKey, indexOfId } from '../actor-id.js';
 import { exitEvent, readExit } from '../exit-event.js';
@@ -86,7 +84,7 @@ export class Bonds {
     // Of an actor that has ended that node hears by its watch.
     if (frame.fromHigh >>> 16 !== peer.number || !thread.isAlive(own.low, own.high)) return;
     if (frame.kind === FrameKind.unlink)
-      for (const standIn of peer.standInsOf(other)) this.#end(standIn, own, frame);
+      for (const standIn of peer.standInsOf(other)) this.#end(standIn, own, frame.detail);
     else if (peer.unlinks.crosses(frame, other)) return;
     else if (!this.#link(peer, own, frame) && frame.detail === NO_EXIT) this.#refuse(peer, frame);
     // A stand-in passes links on, as it does mail.
@@ -191,7 +189,7 @@ export class Bonds {
     if (standIn === undefined) return false;
     const isMade = linked !== undefined || relations.make(standIn, own, true) !== 0;
     if (isPassing) standIns.ended(standIn, { ...readExit(exit), text: '' });
-    else if (exit !== NO_EXIT) this.#end(standIn, own, { number, detail: exit });
+    else if (exit !== NO_EXIT) this.#end(standIn, own, exit);
     else if (isMade) {
       this.#known.getOrInsertComputed(standIn, () => new Map()).set(idKey(own.low, own.high), own);
     }
@@ -204,14 +202,12 @@ export class Bonds {
     return peer.firstOf(other, (standIn) => standIn.low === low);
   }
 
-  #end(standIn: StandIn, own: IdWords, told: Pick<ToldLink, 'number' | 'detail'>): void {
+  #end(standIn: StandIn, own: IdWords, exit: number): void {
     const { thread: { relations }, border, standIns } = this.#parts;
-    const { number, detail: exit } = told;
-    const isLast = number < 0;
     this.#known.get(standIn)?.delete(idKey(own.low, own.high));
     if (exit === NO_EXIT) relations.unlink(standIn, own);
     else if (!border.follows(standIn)) relations.sever(standIn, own, exit);
-    else if (!isLast) relations.sever(standIn, own, standIns.countedOn(standIn, exit)); // BOND-7
+    else relations.sever(standIn, own, standIns.countedOn(standIn, exit));
   }
 
   #refuse(peer: Peer, { low, high, fromLow, fromHigh }: Frame): void {

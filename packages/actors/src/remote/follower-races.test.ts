@@ -5,10 +5,10 @@ import type { ActorRef } from '../contract/ref.js';
 import { pass, settled } from '../fixtures/stepping.js';
 import { ref, reply, value } from '../kinds.js';
 import { RelationTelling } from '../relation-telling.js';
-import { Relations } from '../relations.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedCluster } from '../testing/stepped-cluster.js';
+import { Bonds } from './bonds.js';
 import { ReadyBlocks } from './ready-blocks.js';
 import { ShardActors } from './shard-actors.js';
 
@@ -228,26 +228,39 @@ test('WATCH-4: a singleton that starts again at once is not taken for lost', asy
   expect([held.length, await settled(nodes, hearer.ask.heard())]).toEqual([1, ['normal']]);
 });
 
-test('BOND-7: who links again to a singleton hears each end once, by its number', async () => {
+test('STAND-IN-3: who links again to a singleton hears each end by its number', async () => {
   const { nodes, a, b } = cluster();
   const own = b.singleton('s', Mortal);
   await pass(nodes, 1_000, 100);
   const relinker = a.spawn(0, Relinker, a.singleton('s', Mortal));
   await pass(nodes, 1_000, 100);
-  // Its worker runs between any two frames that sever a link.
-  const { sever } = Relations.prototype;
-  const spy = vi.spyOn(Relations.prototype, 'sever');
-  onTestFinished(() => spy.mockRestore());
-  spy.mockImplementation(function (this: Relations, ...given) {
-    sever.apply(this, given);
-    a.step(0);
-  });
   for (let ends = 0; ends < 2; ends++) {
     own.tell.stop();
     await pass(nodes, 1_000, 100);
   }
   expect(await settled(nodes, relinker.ask.heard()))
     .toEqual(['down 1', 'down 2', 'exited 1', 'exited 2']);
+});
+
+test('STAND-IN-3: a link has the number of its exit, though the watch is ahead', async () => {
+  const { nodes, a, b } = cluster();
+  const spec = supervisor({ backoff: 'none', children: [child('x', Mortal)] });
+  const own = (await settled(nodes, b.supervise('Tree', spec))).ref('x');
+  await settled(nodes, b.registerInCluster('x', own));
+  const relinker = a.spawn(0, Relinker, a.actorInCluster('x', Mortal));
+  await pass(nodes, 1_000, 100);
+  // As in a burst, b does not come to the link before the second exit.
+  const look = vi.spyOn(Bonds.prototype, 'look').mockReturnValue();
+  onTestFinished(() => look.mockRestore());
+  own.tell.stop();
+  own.tell.stop();
+  await pass(nodes, 1_000, 100);
+  const [held, bonds] = [look.mock.calls[0], look.mock.contexts[0] as Bonds];
+  look.mockRestore();
+  bonds.look(...held);
+  b.actorOn('c', 'nobody', Mortal); // so that its control thread takes a step
+  await pass(nodes, 1_000, 100);
+  expect(await settled(nodes, relinker.ask.heard())).toEqual(['down 1', 'down 2', 'exited 1']);
 });
 
 /** The next exit that a deputy has is told after the links. */

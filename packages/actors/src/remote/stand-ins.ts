@@ -257,8 +257,10 @@ export class StandIns {
   countedOn({ index, lastExit }: StandIn, exit: number): number {
     const { reason, incarnation } = readExit(exit);
     const starts = this.#thread.words[this.#thread.blockOf(index) + word.incarnation];
-    const ended = isSameExit(lastExit, exit) ? starts - 1 : starts;
-    return exitEvent(reason, true, Math.max(incarnation, ended));
+    const last = readExit(lastExit);
+    // The watch may be some exits ahead, or behind.
+    const behind = lastExit === 0 ? 0 : last.incarnation + Number(last.hasRun) - incarnation;
+    return exitEvent(reason, true, Math.max(incarnation, starts - behind));
   }
 
   /** The actor has ended for good, or there is none. */

@@ -277,6 +277,22 @@ test('DRAIN-1: a leave waits with mail for the next holder, also if the last is 
   expect(heard).toEqual(['kept']);
 });
 
+test('SHUTDOWN-8: so it does while the last, which leaves too, hands over', async () => {
+  const { nodes, a, b, c } = scene();
+  const shelves = [];
+  for (const system of [a, b, c]) {
+    shelves.push(system.singleton('shelf', Shelf));
+    await nodes.settle();
+  }
+  endShelf = () => a.time.timers.sleep(300);
+  void a.leave();
+  await pass(nodes, 50);
+  shelves[2].tell.put('kept');
+  void c.leave();
+  await pass(nodes, 1_000, 5);
+  expect(heard).toEqual(['kept']);
+});
+
 test.for([
   [300, ['last words']], [1_500, []],
 ] as const)('SHUTDOWN-3: a stop and a next holder that takes %i ms: %j', async ([ms, words]) => {

@@ -10,10 +10,12 @@
  *   its load. Nothing waits for that: one of them may just have died.
  * SHUTDOWN-5: they hear of a shutdown in the stop of a leave as of `nodeLost`. A supervisor would
  *   else take an actor that is linked to it for done.
- * SHUTDOWN-6: before a leave is decided the node takes no more frames, and gives up the mail for
- *   actors that were not found. What it returns then, and what has waited behind that mail
- *   (LOOKUP-1), has a moment to arrive while it is still a member.
+ * SHUTDOWN-6: before a leave is decided the node takes no more frames, and gives up the mail that
+ *   is stuck. What it returns then, and what has waited behind that mail (LOOKUP-1), has a moment
+ *   to arrive while it is still a member.
  * SHUTDOWN-7: what is still here when the links have closed is refused, and so counted.
+ * SHUTDOWN-8: a leave does not wait for room at an actor that ends with its node. Two nodes that
+ *   leave have paused each other (DRAIN-3), and would both wait.
  */
 import { indexOfId } from '../actor-id.js';
 import type { ClusterSeat } from '../contract/cluster.js';
@@ -45,6 +47,8 @@ const ALONE_MS = 1_000;
 const LEAVE_GRACE_MS = 3_000;
 /** See SHUTDOWN-3. */
 const SEARCH_MS = 1_000;
+/** The moment of SHUTDOWN-6, which is the end of an ask's time. */
+const LAST_MS = 1_000;
 const ASK_THREAD = MessageSlot.plain.askThread - MessageSlot.offset.inline / 4;
 
 export interface DepartureParts {
@@ -150,22 +154,25 @@ export class Departure {
       : standIns.hasMail(one) && peers.all.some((peer) => !peer.isDeparting)));
   }
 
-  /** Resolves with the reason if the node has not left. */
-  async #decide(): Promise<string | undefined> {
-    const { thread, seat, peers, outgoing, incoming, handOns } = this.#parts;
-    await drain(thread, peers, () => this.#hasMail() || outgoing.held.awaitsActor ||
-      this.#isSearching || handOns.areOpen || incoming.waitsFor((own) => this.#isPassedOn(own)));
-    await this.#returnRest();
-    return seat.leave().then(() => void (this.isOut = true), (error: unknown) =>
-      `node ${seat.id} has stopped, and the others may still count on it: ${textOf(error)}`);
+  /** See SHUTDOWN-8. */
+  get #awaitsRoom(): boolean {
+    const { outgoing, clusterActors } = this.#parts;
+    return outgoing.held.awaitingActors.some((one) =>
+      !one.peer.isDeparting || clusterActors.keyOf(one) !== undefined);
   }
 
-  /** See SHUTDOWN-6. */
-  #returnRest(): Promise<void> {
-    const { thread: { clock, timers }, seat, peers, standIns } = this.#parts;
+  /** Resolves with the reason if the node has not left. */
+  async #decide(): Promise<string | undefined> {
+    const { thread, seat, peers, standIns, incoming, handOns } = this.#parts;
+    const lastMs = Math.min(LAST_MS, thread.askTimeoutMs / 2);
+    await drain(thread, thread.askTimeoutMs - lastMs, peers, () => this.#hasMail() ||
+      this.#awaitsRoom || this.#isSearching || handOns.areOpen ||
+      incoming.waitsFor((own) => this.#isPassedOn(own)));
     seat.stopReceiving?.();
-    this.#refuse(standIns.withMail.filter(({ actor }) => actor === undefined));
-    return drain({ clock, timers, askTimeoutMs: SEARCH_MS }, peers, () => this.#hasMail());
+    this.#refuse(standIns.stuck);
+    await drain(thread, lastMs, peers, () => this.#hasMail());
+    return seat.leave().then(() => void (this.isOut = true), (error: unknown) =>
+      `node ${seat.id} has stopped, and the others may still count on it: ${textOf(error)}`);
   }
 
   /** See SHUTDOWN-3. Until mail has been looked at, its stand-in may still have the last actor. */

@@ -43,7 +43,9 @@ const no = (): boolean => false;
 
 test('DRAIN-2: a leave waits for a suspect node, and a stop does not', async () => {
   const { time, peers, endOf } = scene('suspect');
-  const waits = [drain(time, peers, () => true), drainReturns(time, peers, () => true, no)];
+  const { askTimeoutMs: limitMs } = time;
+  const waits =
+    [drain(time, limitMs, peers, () => true), drainReturns(time, peers, () => true, no)];
   expect(await Promise.all(waits.map(endOf))).toEqual([5_000, 0]);
 });
 
@@ -61,7 +63,7 @@ test.for<[string, (peer: Peer) => void]>([
   send(b);
   const left = time.timers.sleep(50).then(() => {
     b.send(FrameKind.departing, {});
-    return drain(time, peers, no);
+    return drain(time, time.askTimeoutMs, peers, no);
   });
   expect(await endOf(left)).toBe(100);
 });
@@ -72,7 +74,7 @@ test.for([
   const { time, peers, b, endOf } = scene('alive', 100);
   b.send(FrameKind.tell, {});
   time.timers.after(80, () => b.send(FrameKind[kind], {}));
-  expect(await endOf(drain(time, peers, no))).toBe(ms);
+  expect(await endOf(drain(time, time.askTimeoutMs, peers, no))).toBe(ms);
 });
 
 test.for([

@@ -20,11 +20,12 @@ type Time = Pick<ActorThread, 'clock' | 'timers' | 'askTimeoutMs'>;
 
 /** Before a leave. @param hasMail true while some for other nodes has not been given to a peer */
 export async function drain(
-  { clock, timers, askTimeoutMs }: Time,
+  { clock, timers }: Time,
+  limitMs: number,
   peers: Peers,
   hasMail: () => boolean,
 ): Promise<void> {
-  const endMs = clock.monotonicMs() + askTimeoutMs;
+  const endMs = clock.monotonicMs() + limitMs;
   const waitWhile = async (holds: () => boolean): Promise<void> => {
     while (holds() && clock.monotonicMs() < endMs) await timers.sleep(LOOK_MS);
   };

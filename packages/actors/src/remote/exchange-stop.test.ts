@@ -117,7 +117,7 @@ test('DRAIN-3: the other node is told once to keep the rest, and not to go on', 
 });
 
 test.for([
-  ['leave', 5_000], ['stop', 0],
+  ['leave', 4_000], ['stop', 0],
 ] as const)('DRAIN-3: mail that is paused holds up a %s for %i ms', async ([how, ms]) => {
   const { system, link, control, closes, pass } = scene();
   const total = system.spawnOn('far', Total);
@@ -193,6 +193,23 @@ test('SHUTDOWN-6: a leave returns what it cannot pass on, while it is a member',
   void control.leave();
   await pass(5_200);
   expect(leaves).toEqual([failedOutcome('ACTORS_UNREACHABLE', '')[1][0]]);
+});
+
+test.for([
+  ['stays', []], ['goes', [1]],
+] as const)('SHUTDOWN-8: a leave with paused mail for a node that %s', async ([what, counted]) => {
+  const { system, link, control, pass } = scene();
+  const total = system.spawnOn('far', Total);
+  await pass(5);
+  link.receive(FrameKind.found, { ...far(7), number: link.last(FrameKind.spawn).number });
+  link.receive(FrameKind.pause, far(7));
+  if (what === 'goes') link.receive(FrameKind.departing, {});
+  total.tell.add({ by: 1 });
+  const counts: number[] = [];
+  link.leave = async () => void counts.push(countDeadLetters(system.memory).notDelivered);
+  void control.leave();
+  await pass(100);
+  expect(counts).toEqual(counted);
 });
 
 test('SHUTDOWN-6: what the last frame has sent back arrives before the decision', async () => {

@@ -27,7 +27,7 @@ test('HELD-1: mail for an actor without room waits for `resume`, and a leave for
   const { held, peer, standIns, released } = scene(2, true);
   expect([released(4), held.isDue, held.isEmpty]).toEqual([[], false, false]);
   held.resume(standIns[1] as StandIn);
-  expect([released(4), held.awaitsActor]).toEqual([[1], true]);
+  expect([released(4), held.awaitingActors.length]).toEqual([[1], 1]);
   peer.state = 'suspect';
-  expect(held.awaitsActor).toBe(false);
+  expect(held.awaitingActors).toEqual([]);
 });

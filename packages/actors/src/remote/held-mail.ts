@@ -32,10 +32,9 @@ export class HeldMail {
     return false;
   }
 
-  /** True if some waits for its actor on such a node. */
-  get awaitsActor(): boolean {
-    for (const { peer } of this.#closed) if (peer.state === 'alive') return true;
-    return false;
+  /** Those that wait for their actor on such a node. */
+  get awaitingActors(): readonly StandIn[] {
+    return [...this.#closed].filter(({ peer }) => peer.state === 'alive');
   }
 
   /** False if its mail may go now. */

@@ -515,19 +515,19 @@ test('SHUTDOWN-3: a stop gives up the mail in a lookup, and sends what was behin
   expect(closes).toEqual([[1, 3]]);
 });
 
-test('SHUTDOWN-6: so does a leave, when the time of an ask has passed', async () => {
+test('SHUTDOWN-6: so does a leave, a second before the time of an ask is over', async () => {
   const { node } = await behindLookup();
   const leaves: (readonly number[])[] = [];
   node.link.leave = async () => void leaves.push(sums(node));
   void node.system.leave();
-  await goOn(node, 4_900);
+  await goOn(node, 3_900);
   expect([leaves, sums(node)]).toEqual([[], [1]]);
   await goOn(node);
   expect([leaves, countDeadLetters(node.system.memory).notDelivered]).toEqual([[[1, 3]], 1]);
 });
 
 test.for([
-  ['stop', 100], ['leave', 6_200],
+  ['stop', 100], ['leave', 5_200],
 ] as const)('SHUTDOWN-7: such mail for a silent node is counted in a %s', async ([how, ms]) => {
   const { node } = await behindLookup();
   const close = vi.spyOn(node.link, 'close');

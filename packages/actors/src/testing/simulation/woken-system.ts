@@ -73,7 +73,8 @@ class Woken implements WokenSystem {
     this.#timers = timers;
     this.#random = random;
     this.#isPreempted = isPreempted;
-    this.#pauseShare = PAUSE.shareMin + random.below(PAUSE.shareMax - PAUSE.shareMin);
+    const { shareMin, shareMax } = PAUSE;
+    this.#pauseShare = isPreempted ? shareMin + random.below(shareMax - shareMin) : Infinity;
     this.system = steppedSystem({
       ...options, machine: { clock, timers }, onWake: this.#wake,
       onAccess: isPreempted ? (thread) => this.#pause(thread) : undefined,
@@ -104,7 +105,10 @@ class Woken implements WokenSystem {
 
   readonly #goOn = (): void => {
     this.#isDue = false;
-    if (this.#step() && this.#ready().length > 0) this.#wake();
+    if (!this.#step()) return;
+    this.#isOutside = true;
+    if (this.system.ends.some(({ hasWork }) => hasWork)) this.#wake();
+    this.#isOutside = false;
   };
 
   /** False if no thread may go on. */

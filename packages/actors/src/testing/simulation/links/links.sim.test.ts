@@ -13,7 +13,7 @@ const LONG = { tags: 'long', timeout: 200_000 };
 const SEEDS = 20;
 
 test('CLUSTER-C9: monitors and links are told the truth amid preemptions', async () => {
-  const report = await simulateActors({ ...SMALL, seed: 1 });
+  const report = await simulateActors({ ...CALM, seed: 1 });
   expect(report.violations).toEqual([]);
   for (const count of ['lives', 'told', 'asks', 'preemptions'])
     expect(report.counts[count], `of ${count}`).toBeGreaterThan(100);

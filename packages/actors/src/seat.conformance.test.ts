@@ -11,6 +11,7 @@ import { SteppedSeats } from './testing/stepped-seats.js';
 
 const IDS = ['a', 'b', 'c'] as const;
 const LOAD = { cpuUsage: 0, memoryUsage: 0, gpuUsage: [], networkBandwidth: 0 };
+const STEPPED = { refuses: false, stopsReceiving: true };
 
 async function members(): Promise<SeatGroup> {
   const { clock, timers, run } = virtualTime();
@@ -54,8 +55,8 @@ async function stepped(): Promise<SeatGroup> {
 }
 
 describe.each<[string, SeatSubject]>([
-  ['a member of joinCluster', { open: members, refuses: true }],
-  ['a stepped seat', { open: stepped, refuses: false }],
+  ['a member of joinCluster', { open: members, refuses: true, stopsReceiving: true }],
+  ['a stepped seat', { ...STEPPED, open: stepped }],
 ])('%s', (_name, subject) => {
   const cases = seatConformance.filter(({ requires }) => requires?.(subject) !== false);
   it.each(cases)('$name', async ({ run }) => {
@@ -82,7 +83,7 @@ function faulty(fault: Fault): SeatSubject {
     }
     return group;
   };
-  return { open, refuses: false };
+  return { ...STEPPED, open };
 }
 
 it.each<[string, (seat: ClusterSeat) => Partial<SeatStatus>, string]>([
@@ -99,7 +100,17 @@ it.each<[string, (seat: ClusterSeat) => Partial<SeatStatus>, string]>([
     return group;
   };
   const rule = seatConformance.find(({ name }) => name.startsWith('SEAT-5'));
-  await expect(rule?.run({ open, refuses: false })).rejects.toThrow(sentence);
+  await expect(rule?.run({ ...STEPPED, open })).rejects.toThrow(sentence);
+});
+
+it('SEAT-6: a seat that goes on receiving is found', async () => {
+  const open = async (): Promise<SeatGroup> => {
+    const group = await stepped();
+    for (const seat of group.seats) seat.stopReceiving = () => undefined;
+    return group;
+  };
+  const rule = seatConformance.find(({ name }) => name.startsWith('SEAT-6'));
+  await expect(rule?.run({ ...STEPPED, open })).rejects.toThrow('no frame arrives after the stop');
 });
 
 const twice = <Of extends unknown[]>(call: (...of: Of) => void) => (...of: Of): void => {

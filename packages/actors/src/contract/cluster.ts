@@ -8,6 +8,8 @@
  *   it.
  * SEAT-4: a node's frames come when this one knows it: from `neighbours`, or `changed` has told.
  * SEAT-5: nodes that reach each other come to name the same one of them as their leader.
+ * SEAT-6: a seat that has stopped receiving goes on sending. What is sent to it from then on stays
+ *   with its sender, and comes back when it has left.
  */
 import type {
   ClusterNode, ConsensusStatus, Lease, NodeLoad,
@@ -108,7 +110,7 @@ export interface ClusterSeat {
   lease(name: string, signal?: AbortSignal): Promise<Lease>;
   /** Resolves when a majority has answered since the call, or rejects. It changes nothing. */
   confirm(): Promise<void>;
-  /** Takes no more frames, so that they come back to their senders. Called before `leave`. */
+  /** See SEAT-6. Called before `leave`; without it, mail that arrives meanwhile can be lost. */
   stopReceiving?(): void;
   /** Leaves the cluster for good. Rejects if nobody can decide now; that may yet be done later. */
   leave(): Promise<void>;

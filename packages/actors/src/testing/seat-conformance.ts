@@ -155,6 +155,21 @@ const ofFrames: readonly ConformanceCase<SeatSubject>[] = [
     assert.ok(a.returns.at(-1)?.attachment === attachment, 'an attachment comes back with it');
     assert.equal(a.freed.length, 0, 'what comes back is not freed');
   }),
+
+  {
+    ...seatCase('SEAT-6: a seat that has stopped receiving only sends', async (scene, a, b) => {
+      await arrive(scene, [a, b], send(a, b, 5));
+      assert.ok(b.seat.stopReceiving, 'it has stopReceiving');
+      b.seat.stopReceiving();
+      await scene.group.pass(1);
+      const late = send(a, b, 10, 5);
+      await arrive(scene, [b, a], send(b, a, 10, 15));
+      await leave(scene, b);
+      assert.equal(b.received.length, 5, 'no frame arrives after the stop');
+      await scene.until('each comes back', () => late.every((one) => times(a.returns, one) === 1));
+    }),
+    requires: ({ stopsReceiving }) => stopsReceiving,
+  },
 ];
 
 const ofNodes: readonly ConformanceCase<SeatSubject>[] = [

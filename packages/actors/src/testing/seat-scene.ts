@@ -17,6 +17,8 @@ export interface SeatSubject {
   open(): Promise<SeatGroup>;
   /** False for seats that throw at `refuse`, since no sender of theirs is a stranger. */
   readonly refuses: boolean;
+  /** False for seats without `stopReceiving`. */
+  readonly stopsReceiving: boolean;
 }
 
 /** A frame that arrived or came back. Bytes are copied but for attachments, which are memory. */

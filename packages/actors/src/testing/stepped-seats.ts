@@ -24,6 +24,7 @@ export class SteppedSeat implements ClusterSeat, Claimant {
   figures: Figures = { gpus: [], load: undefined };
   handler: SeatHandler | undefined;
   wasTaken = false;
+  hasStoppedReceiving = false;
   readonly inbox: Letter[] = [];
   readonly #seats: readonly SteppedSeat[];
   readonly #leases: SteppedLeases;
@@ -100,6 +101,10 @@ export class SteppedSeat implements ClusterSeat, Claimant {
     if (!this.isAlive) throw new Error(`no majority answers node ${this.id}`);
   }
 
+  stopReceiving(): void {
+    this.hasStoppedReceiving = true;
+  }
+
   async leave(): Promise<void> {
     if (!this.isAlive) throw new Error(`nobody can decide that node ${this.id} leaves`);
     this.#onLeave();
@@ -151,9 +156,9 @@ export class SteppedSeats {
   deliver(): boolean {
     let has = false;
     for (const seat of this.#seats) {
-      const { state, inbox, wasTaken } = seat;
+      const { state, inbox, wasTaken, hasStoppedReceiving } = seat;
       if (state === 'gone') has = returnAll(seat) || has;
-      if (state !== 'alive' || !wasTaken) continue;
+      if (state !== 'alive' || !wasTaken || hasStoppedReceiving) continue;
       for (const letter of inbox.splice(0)) {
         const { from } = letter;
         if (from.state === 'suspect') inbox.push(letter);
@@ -176,8 +181,8 @@ function returnAll({ id, inbox }: SteppedSeat): boolean {
 
 /** What goes from one node to another, a frame at a step. */
 function linkOf(from: SteppedSeat, to: SteppedSeat): SteppedEnd {
-  const hasWork = (): boolean =>
-    from.isAlive && to.isAlive && to.inbox.some((letter) => letter.from === from);
+  const hasWork = (): boolean => from.isAlive && to.isAlive && !to.hasStoppedReceiving &&
+    to.inbox.some((letter) => letter.from === from);
   return new PlainEnd(`link ${from.id} to ${to.id}`, hasWork, () => {
     const [letter] = to.inbox.splice(to.inbox.findIndex((each) => each.from === from), 1);
     if (letter !== undefined) to.receive(letter);

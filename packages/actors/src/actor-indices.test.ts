@@ -39,6 +39,14 @@ test('INDICES-2: actors that one thread spawns and another ends use few blocks',
   expect(spawner.actorsUsed).toBeLessThan(1.1 * SURPLUS);
 });
 
+test('free are those that were never used, and those in any queue', () => {
+  const [{ indices }] = memories(10);
+  const [first, second] = [indices.take(ONE), indices.take(ONE), indices.take(ONE)];
+  indices.give(ONE, first, 1);
+  indices.give(OTHER, second, 1);
+  expect(indices.free).toBe(9);
+});
+
 test('INDICES-2: the last free index is found in any queue', () => {
   const [{ indices }] = memories(1);
   for (const thread of [ONE, OTHER]) indices.give(thread, indices.take(ONE), 1);

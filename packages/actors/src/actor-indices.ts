@@ -97,6 +97,12 @@ export class ActorIndices {
     return this.atomics.load(this.system + SYSTEM_ACTORS_USED) - this.systemQueue.count();
   }
 
+  /** How often `take` would succeed, but for what other threads do meanwhile. */
+  get free(): number {
+    const fresh = this.sizes.maxActors - this.atomics.load(this.system + ACTORS_USED);
+    return this.queues.reduce((free, queue) => free + queue.count(), fresh);
+  }
+
   /** Gives back an index whose block is free, unless its last generation has been. */
   give(thread: number, index: number, nextGeneration: number): void {
     if (nextGeneration >= this.sizes.generations) return;

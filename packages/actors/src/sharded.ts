@@ -6,7 +6,7 @@ import { isOver } from './end-of-all.js';
 import { ActorsError, requireOptions } from './errors.js';
 import { KEY_BYTES_MAX } from './limits.js';
 import { nameKey } from './names-key.js';
-import { KeyPlaces } from './remote/key-places.js';
+import { KeyPlaces, requireRoom } from './remote/key-places.js';
 import type { KeyPlace } from './remote/key-places.js';
 import { keyRefMaker } from './remote/key-ref.js';
 import { LeftPlaces } from './remote/left-places.js';
@@ -36,6 +36,7 @@ class ShardedActors {
         throw new ActorsError('ACTORS_SYSTEM_STOPPED', `key ${key} of ${name}: the system is over`);
       const id = left?.take({ type: name, key }, thread.programFor(behaviour));
       if (id !== undefined) return thread.makeRef(id.low, id.high);
+      requireRoom(thread, name, key);
       return requestActor(thread, behaviour, { sharded: name, key });
     });
     this.#refAt = keyRefMaker(thread, this.#places, behaviour);

@@ -107,7 +107,7 @@ async function pair(options: Partial<SteppedOptions> = {}, hosts = true) {
 }
 
 test('PLACE-1: ten times as many keys as a node has places pass through it', async () => {
-  const { tabs, pass, used } = await pair({ maxActors: 60 });
+  const { tabs, pass, used } = await pair({ maxActors: 64 }); // 60 for keys (PLACE-5)
   const answers: Promise<readonly number[]>[] = [];
   for (let n = 0; n < 600; n++) {
     const tab = tabs.of(`key ${n}`);
@@ -118,6 +118,20 @@ test('PLACE-1: ten times as many keys as a node has places pass through it', asy
   }
   expect(await Promise.all(answers)).toEqual(answers.map((_, n) => [n]));
   expect(used()).toBeLessThanOrEqual(50);
+});
+
+test('PLACE-5: a node that was given all the keys that it takes gets through them', async () => {
+  const { b, pass } = await pair({ maxActors: 64 });
+  const tabs = b.sharded('tabs', Tab);
+  let keys = 0;
+  expect(() => {
+    for (; ; keys++) tabs.of(`k${keys}`).tell.close();
+  }).toThrow(expect.objectContaining({
+    code: 'ACTORS_ACTORS_EXHAUSTED',
+    message: 'key k60 of tabs: the last 4 actor blocks are left to actors (option maxActors)',
+  }));
+  await pass(IDLE_MS);
+  expect(b.exits.filter(({ reason }) => reason === 'normal')).toHaveLength(keys);
 });
 
 test('a place that has had no mail stays for IDLE_MS', async () => {

@@ -11,9 +11,12 @@
  *   an actor through it, and letters of an actor that has ended come back through it.
  * PLACE-4: so that one sender has one place for a key, an actor that uses keys stays on its worker,
  *   and the successor of a worker has its places. What is kept is marked in shared memory for that.
+ * PLACE-5: no place takes one of the last blocks of its node. Mail keeps a place until its actor
+ *   has started, so places alone could else fill the node for good.
  */
 import { indexOfId } from '../actor-id.js';
 import type { ActorRef } from '../contract/ref.js';
+import { ActorsError } from '../errors.js';
 import type { SendCount } from '../generated/key-senders.js';
 import { waitingFor } from '../mail-account.js';
 import { Signal } from '../phases.js';
@@ -28,6 +31,8 @@ import { isHandedOut, setHandedOut, unboundMs } from './stand-in-marks.js';
 export const IDLE_MS = 20_000;
 /** For each new key. At a steady rate there are a seventh more places than IDLE_MS brings keys. */
 export const LOOKS = 4;
+/** One block of so many is left to actors (PLACE-5). */
+const SPARE_SHARE = 16;
 
 /** Of one key. */
 export interface KeyPlace {
@@ -37,6 +42,14 @@ export interface KeyPlace {
   state: 'loose' | 'kept' | 'givenBack';
   /** What `Sharded.of` has made of it. */
   ref: ActorRef | undefined;
+}
+
+/** See PLACE-5. @throws ActorsError ACTORS_ACTORS_EXHAUSTED */
+export function requireRoom({ memory }: ActorThread, type: string, key: string): void {
+  const spare = Math.floor(memory.sizes.maxActors / SPARE_SHARE);
+  if (spare === 0 || memory.indices.free > spare) return;
+  const text = `the last ${spare} actor blocks are left to actors (option maxActors)`;
+  throw new ActorsError('ACTORS_ACTORS_EXHAUSTED', `key ${key} of ${type}: ${text}`);
 }
 
 /** See the file's header. */

@@ -260,36 +260,39 @@ test('SHUTDOWN-2: a majority that is lost later leaves a member that has stopped
   expect([shelf.alive, close.mock.calls.length]).toEqual([false, 1]);
 });
 
-test('DRAIN-1: a leave waits with mail for the next holder, also if the last is gone', async () => {
-  const { nodes, a, b, c } = scene();
-  const store = supervisor({ children: [child('shelf', Shelf), child('slow', Shelf)] });
+/** The first holder leaves, and then the third, with mail for the second. */
+async function leaveBehindHolder(
+  { nodes, a, b, c }: ReturnType<typeof scene>,
+  shelfOn: (system: SteppedSystem) => ActorRef<typeof Shelf>,
+  slowDown: () => void,
+): Promise<void> {
   const shelves = [];
   for (const system of [a, b, c]) {
-    shelves.push(system.singleton('Store', store).ref('slow'));
+    shelves.push(shelfOn(system));
     await nodes.settle();
   }
-  startShelf = () => a.time.timers.sleep(300);
+  slowDown();
   void a.leave();
   await pass(nodes, 50);
   shelves[2].tell.put('kept');
   void c.leave();
   await pass(nodes, 1_000, 5);
+}
+
+test('DRAIN-1: a leave waits with mail for the next holder, also if the last is gone', async () => {
+  const three = scene();
+  const store = supervisor({ children: [child('shelf', Shelf), child('slow', Shelf)] });
+  await leaveBehindHolder(three, (system) => system.singleton('Store', store).ref('slow'), () => {
+    startShelf = () => three.a.time.timers.sleep(300);
+  });
   expect(heard).toEqual(['kept']);
 });
 
 test('SHUTDOWN-8: so it does while the last, which leaves too, hands over', async () => {
-  const { nodes, a, b, c } = scene();
-  const shelves = [];
-  for (const system of [a, b, c]) {
-    shelves.push(system.singleton('shelf', Shelf));
-    await nodes.settle();
-  }
-  endShelf = () => a.time.timers.sleep(300);
-  void a.leave();
-  await pass(nodes, 50);
-  shelves[2].tell.put('kept');
-  void c.leave();
-  await pass(nodes, 1_000, 5);
+  const three = scene();
+  await leaveBehindHolder(three, (system) => system.singleton('shelf', Shelf), () => {
+    endShelf = () => three.a.time.timers.sleep(300);
+  });
   expect(heard).toEqual(['kept']);
 });
 

@@ -11,6 +11,7 @@ import type { SteppedCluster } from '../testing/stepped-cluster.js';
 import { Bonds } from './bonds.js';
 import { ReadyBlocks } from './ready-blocks.js';
 import { ShardActors } from './shard-actors.js';
+import { Whereabouts } from './whereabouts.js';
 
 const Other = { other: ref() };
 
@@ -222,6 +223,31 @@ test('WATCH-4: a singleton that starts again at once is not taken for lost', asy
   own.tell.stop();
   await pass(nodes, 10);
   const [, ...held] = queue.mock.calls;
+  queue.mockRestore();
+  for (const call of held) telling.queue(...call);
+  await pass(nodes, 1_000, 100);
+  expect([held.length, await settled(nodes, hearer.ask.heard())]).toEqual([1, ['normal']]);
+});
+
+test('WATCH-4: a node that watches its own actor too late keeps `noActor` to itself', async () => {
+  const { nodes, a, b, hearer } = cluster();
+  const own = b.spawn(0, Mortal);
+  b.main.names.register('x', own);
+  hearer.tell.monitor({ other: a.actorOn('b', 'x', Mortal) });
+  await pass(nodes, 1_000, 100);
+  // It ends just as it gets a name, and the worker stands still before the other node's deputy.
+  const { telling } = b.workers[0].thread.relations;
+  const queue = vi.spyOn(telling, 'queue').mockReturnValue();
+  const { announce } = Whereabouts.prototype;
+  const spy = vi.spyOn(Whereabouts.prototype, 'announce');
+  spy.mockImplementation(function (this: Whereabouts, ...named) {
+    spy.mockRestore();
+    own.tell.stop();
+    b.step(0);
+    announce.apply(this, named);
+  });
+  await settled(nodes, b.registerInCluster('x', own));
+  const held = [...queue.mock.calls];
   queue.mockRestore();
   for (const call of held) telling.queue(...call);
   await pass(nodes, 1_000, 100);

@@ -6,10 +6,13 @@
  * WOKEN-2: a `preempted` thread may stand still before any atomic access, while the others take
  *   steps, in which those may stand still too. Neither promises nor time go on meanwhile. So that
  *   others have something to do then, wake-ups are late at times, and programs act in such a pause.
+ * WOKEN-3: a worker among those often finds that another has asked it for actors. Hardly any would
+ *   move else: none has many to run for long, and an idle one takes no steps.
  */
 import type { Random, Timers } from '@ganglion/runtime/contract';
 import type { HostParts } from '@ganglion/runtime/testing';
 import { withoutSender } from '../../continuations.js';
+import { ThreadBlock } from '../../layouts.js';
 import { CONTROL_THREAD, MAIN_THREAD } from '../../phases.js';
 import type { SteppedEnd } from '../end.js';
 import { steppedSystem } from '../stepped.js';
@@ -116,11 +119,19 @@ class Woken implements WokenSystem {
     const ready = this.#ready();
     const chosen = ready[this.#random.below(Math.max(1, ready.length))];
     if (chosen === undefined) return false;
+    if (this.#isPreempted && chosen instanceof SteppedWorker) this.#askForActors(chosen);
     const budget = this.#random.below(BUDGET_MAX);
     // A step of a single message also offers and asks for actors.
     if (chosen instanceof SteppedWorker && budget > 0) chosen.scheduler.step(budget);
     else chosen.step();
     return true;
+  }
+
+  /** See WOKEN-3. */
+  #askForActors({ thread: { words, mail, index } }: SteppedWorker): void {
+    const { workers } = this.system;
+    const thief = workers[this.#random.below(workers.length)].thread.index;
+    if (thief !== index) words[mail.threadBlock + ThreadBlock.word.stealRequest] = thief;
   }
 
   #ready(): readonly SteppedEnd[] {

@@ -8,7 +8,6 @@ import type { ActorRef } from '../../../contract/ref.js';
 import { ActorsError } from '../../../errors.js';
 import { u32, value } from '../../../kinds.js';
 import { anyOf } from '../member-systems.js';
-import type { Interest } from './life-ledger.js';
 import { Mayfly, nameOf } from './mayfly.js';
 import { watches } from './watch.js';
 
@@ -36,9 +35,9 @@ interface Known extends Introduction {
 
 interface KeeperState {
   known: Known[];
-  readonly monitors: Map<number, Interest>;
-  /** By `localId`. */
-  readonly links: Map<number, Interest>;
+  /** The ledger's numbers, by those of the monitors and by `localId`. */
+  readonly monitors: Map<number, number>;
+  readonly links: Map<number, number>;
   readonly others: Map<string, ActorRef<typeof messages>>;
 }
 
@@ -74,13 +73,13 @@ function lookUp(self: Own, known: Known): void {
 }
 
 function ask(self: Own, known: Known): void {
-  const { asks, process } = watches.of(self);
+  const { asks, lives, process } = watches.of(self);
   const { life, ref, monitor = 0 } = known;
   const before = [self.state.monitors.get(monitor), self.state.links.get(ref.localId)];
   void asks.follow(process, nameOf(life), () => ref.ask.who()).then((answer) => {
     if (answer !== life) return;
     known.isFound = true;
-    for (const interest of before) if (interest !== undefined) interest.isConfirmed = true;
+    for (const interest of before) if (interest !== undefined) lives.confirm(interest);
   });
 }
 
@@ -151,6 +150,11 @@ function play(self: Own, times: number, first?: Known): void {
 export const Keeper = actor(import.meta.url, 'Keeper', {
   init: (): KeeperState =>
     ({ known: [], monitors: new Map(), links: new Map(), others: new Map() }),
+  snapshot: (state): KeeperState => state,
+  restore: (self, state): KeeperState => {
+    watches.of(self).lives.counts.steals += 1;
+    return state;
+  },
   messages,
   receive: {
     play: (self, { times }): void => play(self, times),

@@ -36,7 +36,7 @@ test('FATES-2: the reason is that of `terminate`, or without one that of a signa
 
 test.for([[false, 0], [true, 1]] as const)('FATES-2: noActor, confirmed: %s', ([is, count]) => {
   const { lives, life, link, violations } = start();
-  link.isConfirmed = is;
+  if (is) lives.confirm(link);
   lives.terminated(life, 'normal');
   lives.told('a.1', link, 'noActor');
   expect(violations).toHaveLength(count);

@@ -21,20 +21,19 @@ interface Life {
 }
 
 /** A monitor or a link. */
-export interface Interest {
+interface Interest {
   readonly process: string;
   readonly life: number;
   readonly text: string;
-  /** The actor has answered an ask that came after it. */
   isConfirmed: boolean;
 }
 
 /** See the file's header. */
 export class LifeLedger {
-  readonly counts = { lives: 0, told: 0 };
+  readonly counts = { lives: 0, interests: 0, told: 0, steals: 0 };
   readonly #parts: PairLedgerParts;
   readonly #lives: Life[] = [];
-  readonly #open = new Set<Interest>();
+  readonly #open = new Map<number, Interest>();
   /** These two since the account was settled: something that only such a loss excuses. */
   #bereaved: string | undefined;
   #hasLostNode = false;
@@ -77,26 +76,34 @@ export class LifeLedger {
       this.#parts.violate(`${text}, which nobody has asked for`);
   }
 
-  open(process: string, life: number, how: 'monitor' | 'link'): Interest {
+  /** @returns the number of the monitor or link */
+  open(process: string, life: number, how: 'monitor' | 'link'): number {
     const text = `a ${how} of ${process} on actor ${life}`;
-    const interest = { process, life, text, isConfirmed: false };
-    this.#open.add(interest);
-    return interest;
+    this.#open.set(this.counts.interests, { process, life, text, isConfirmed: false });
+    return this.counts.interests++;
+  }
+
+  /** Its actor has answered an ask that came after it. */
+  confirm(number: number): void {
+    const interest = this.#open.get(number);
+    if (interest !== undefined) interest.isConfirmed = true;
   }
 
   /** Its maker has ended it. */
-  close(interest: Interest): void {
-    this.#open.delete(interest);
+  close(number: number): void {
+    this.#open.delete(number);
   }
 
-  /** @param interest undefined if `process` has none that suits the news */
-  told(process: string, interest: Interest | undefined, reason: ExitReason): void {
+  /** @param number undefined if `process` has none that suits the news */
+  told(process: string, number: number | undefined, reason: ExitReason): void {
     const { note, violate } = this.#parts;
+    const interest = this.#open.get(number ?? -1);
     const text = `${interest?.text ?? process} is told ${reason}`;
     note(text);
     this.counts.told += 1;
-    if (interest === undefined || !this.#open.delete(interest))
+    if (number === undefined || interest === undefined)
       return violate(`${text} by a relation that is over`);
+    this.close(number);
     if (reason === 'nodeLost') return void (this.#bereaved = text);
     const life = this.#lives[interest.life];
     life[reason === 'noActor' ? 'doubter' : 'mourner'] ??= text;
@@ -108,12 +115,13 @@ export class LifeLedger {
   /** A process is no more. */
   ended(process: string): void {
     this.#hasLostNode = true;
-    for (const interest of this.#open) if (interest.process === process) this.close(interest);
+    for (const [number, interest] of this.#open)
+      if (interest.process === process) this.close(number);
   }
 
   /** Who still waits, or undefined: every actor ends by itself. */
   missing(): string | undefined {
-    const [interest] = this.#open;
+    const [interest] = this.#open.values();
     return interest && `${interest.text} is not told`;
   }
 

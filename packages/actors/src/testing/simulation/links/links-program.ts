@@ -21,6 +21,9 @@ import { watches } from './watch.js';
 
 /** So that nothing runs out: what happens then has tests of its own. */
 const SIZES = { maxActors: 4_000, slots: 16_384, relations: 16_384, timers: 512, names: 512 };
+/** So that actors are stolen: short turns, and workers that stall, leave several of them runnable. */
+const OPTIONS = { ...SIZES, stealThreshold: 2, reductions: 2 };
+const STALL_MS_MAX = 100;
 const PAUSE_MS_MAX = 100;
 const MOVES_MAX = 12;
 
@@ -57,7 +60,7 @@ export class LinksProgram implements ClusterProgram {
       nodes: () => [...this.#processes.keys()],
       openPair: (text) => this.#openPair(name, text),
     });
-    const { woken, random } = await this.#systems.start(member, [Keeper, Mayfly], SIZES);
+    const { woken, random } = await this.#systems.start(member, [Keeper, Mayfly], OPTIONS);
     const { system } = woken;
     this.#nodes = member.nodes;
     this.#asks.begin(name, member.awakeMs);
@@ -68,6 +71,7 @@ export class LinksProgram implements ClusterProgram {
       await timers.sleep(random.below(PAUSE_MS_MAX));
       const times = 1 + random.below(MOVES_MAX);
       if (this.#scene.isHealed) continue;
+      if (random.below(2) === 0) woken.stall(random.below(STALL_MS_MAX));
       woken.act(() => {
         const keeper = anyOf(keepers, random);
         if (keeper.room > 0) keeper.tell.play({ times });

@@ -15,6 +15,11 @@ export const Mayfly = actor(import.meta.url, 'Mayfly', {
     self.after(1 + self.random.below(LIFE_MS_MAX), self.ref).quit();
     return life;
   },
+  snapshot: (life): number => life,
+  restore: (self, life): number => {
+    watches.of(self).lives.counts.steals += 1;
+    return life;
+  },
   messages: { take: { pair: u32, number: u32 }, who: reply(u32), quit: {}, fail: {} },
   receive: {
     take: (self, { pair, number }) => {

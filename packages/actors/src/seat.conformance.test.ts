@@ -104,11 +104,9 @@ it.each<[string, (seat: ClusterSeat) => Partial<SeatStatus>, string]>([
 });
 
 it('SEAT-6: a seat that goes on receiving is found', async () => {
-  const open = async (): Promise<SeatGroup> => {
-    const group = await stepped();
-    for (const seat of group.seats) seat.stopReceiving = () => undefined;
-    return group;
-  };
+  const group = await stepped();
+  for (const seat of group.seats) seat.stopReceiving = () => undefined;
+  const open = async (): Promise<SeatGroup> => group;
   const rule = seatConformance.find(({ name }) => name.startsWith('SEAT-6'));
   await expect(rule?.run({ ...STEPPED, open })).rejects.toThrow('no frame arrives after the stop');
 });

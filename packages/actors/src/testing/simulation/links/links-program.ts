@@ -1,6 +1,7 @@
 /**
  * Actor systems on the machines of a simulated cluster in which actors begin and end all the time,
  * amid mail, monitors and links (keeper.ts): so that each of those meets each other in its midst.
+ * One on each is a child that is restarted (phoenix.ts).
  *
  * LINKS-1: unless a node is lost, each message is handled or comes back, also if its actor ends
  *   (PAIRS-2); and when all is quiet nothing of the ended stays (LEAKS-1).
@@ -8,6 +9,7 @@
 import type {
   ClusterProgram, SimulatedMember, SimulationScene,
 } from '@ganglion/distribution/testing';
+import type { ActorRef } from '../../../contract/ref.js';
 import type { SteppedSystem } from '../../stepped.js';
 import { AskLedger } from '../ask-ledger.js';
 import { leakOf } from '../leaks.js';
@@ -17,13 +19,16 @@ import { PairLedger } from '../pair-ledger.js';
 import { Keeper, KEEPERS } from './keeper.js';
 import { LifeLedger } from './life-ledger.js';
 import { Mayfly } from './mayfly.js';
+import { Follower, NEST, Phoenix, phoenixOf } from './phoenix.js';
+import { RestartLedger } from './restart-ledger.js';
 import { watches } from './watch.js';
 
 /** So that nothing runs out: what happens then has tests of its own. */
 const SIZES = { maxActors: 4_000, slots: 16_384, relations: 16_384, timers: 512, names: 512 };
-/** So that actors are stolen: short turns, and workers that stall, leave several of them runnable. */
+/** So that actors are stolen: short turns, and workers that stall, leave several runnable. */
 const OPTIONS = { ...SIZES, stealThreshold: 2, reductions: 2 };
 const STALL_MS_MAX = 100;
+const BEHAVIOURS = [Keeper, Mayfly, Follower, Phoenix];
 const PAUSE_MS_MAX = 100;
 const MOVES_MAX = 12;
 
@@ -31,6 +36,7 @@ interface Process {
   /** Node and start. */
   readonly name: string;
   readonly system: SteppedSystem;
+  readonly phoenix: ActorRef;
 }
 
 /** See the file's header. */
@@ -38,6 +44,7 @@ export class LinksProgram implements ClusterProgram {
   readonly #scene: SimulationScene;
   readonly #systems: MemberSystems;
   readonly #lives: LifeLedger;
+  readonly #restarts: RestartLedger;
   readonly #pairs: PairLedger;
   readonly #asks: AskLedger;
   readonly #processes = new Map<string, Process>();
@@ -48,6 +55,7 @@ export class LinksProgram implements ClusterProgram {
     this.#scene = scene;
     this.#systems = systems;
     this.#lives = new LifeLedger(scene);
+    this.#restarts = new RestartLedger(scene);
     this.#pairs = new PairLedger(scene);
     this.#asks = new AskLedger(scene, ASK_MS_MAX);
   }
@@ -57,24 +65,29 @@ export class LinksProgram implements ClusterProgram {
     const name = `${id}.${start}`;
     watches.add(clock, {
       node: id, process: name, lives: this.#lives, pairs: this.#pairs, asks: this.#asks,
+      restarts: this.#restarts,
       nodes: () => [...this.#processes.keys()],
+      processOn: (node) => this.#processes.get(node)?.name ?? '',
       openPair: (text) => this.#openPair(name, text),
     });
-    const { woken, random } = await this.#systems.start(member, [Keeper, Mayfly], OPTIONS);
+    const { woken, random } = await this.#systems.start(member, BEHAVIOURS, OPTIONS);
     const { system } = woken;
+    const phoenix = (await system.supervise('Nest', NEST)).ref('phoenix');
+    system.main.names.register(phoenixOf(name), phoenix);
     this.#nodes = member.nodes;
     this.#asks.begin(name, member.awakeMs);
-    this.#processes.set(id, { name, system });
+    this.#processes.set(id, { name, system, phoenix });
     const keepers = KEEPERS.map((_name, worker) => system.spawn(worker, Keeper));
     for (const [n, keeper] of keepers.entries()) system.main.names.register(KEEPERS[n], keeper);
+    const players = [...keepers, system.spawn(0, Follower)];
     for (;;) {
       await timers.sleep(random.below(PAUSE_MS_MAX));
       const times = 1 + random.below(MOVES_MAX);
       if (this.#scene.isHealed) continue;
       if (random.below(2) === 0) woken.stall(random.below(STALL_MS_MAX));
       woken.act(() => {
-        const keeper = anyOf(keepers, random);
-        if (keeper.room > 0) keeper.tell.play({ times });
+        const player = anyOf(players, random);
+        if (player.room > 0) player.tell.play({ times });
       });
     }
   }
@@ -82,14 +95,15 @@ export class LinksProgram implements ClusterProgram {
   crashed(id: string): void {
     const name = this.#processes.get(id)?.name ?? '';
     this.#processes.delete(id);
-    for (const ledger of [this.#lives, this.#pairs, this.#asks]) ledger.ended(name);
+    for (const ledger of [this.#lives, this.#restarts, this.#pairs, this.#asks])
+      ledger.ended(name);
   }
 
   missing(): string | undefined {
     const { size } = this.#processes;
     if (size < this.#nodes) return `actors run on ${size} nodes`;
     return this.#asks.missing(Infinity) ?? this.#lives.missing() ?? this.#pairs.missing() ??
-      this.#leak();
+      this.#restarts.missing((holder) => this.#incarnationIn(holder)) ?? this.#leak();
   }
 
   checkWindow(): void {
@@ -99,7 +113,12 @@ export class LinksProgram implements ClusterProgram {
   }
 
   finish(): Readonly<Record<string, number>> {
-    return { ...this.#lives.counts, asks: this.#asks.count, ...this.#systems.counts };
+    const counts = { ...this.#lives.counts, ...this.#restarts.counts };
+    return { ...counts, asks: this.#asks.count, ...this.#systems.counts };
+  }
+
+  #incarnationIn(process: string): number {
+    return this.#processes.values().find(({ name }) => name === process)?.phoenix.incarnation ?? 0;
   }
 
   #openPair(process: string, text: string): number {
@@ -110,7 +129,8 @@ export class LinksProgram implements ClusterProgram {
 
   #leak(): string | undefined {
     // Its own; of each keeper a stand-in as a sender, and one for each that has looked for it.
-    const actorsMax = { Keeper: KEEPERS.length * (1 + this.#nodes * (1 + KEEPERS.length)) };
+    const keepers = KEEPERS.length * (1 + this.#nodes * (1 + KEEPERS.length));
+    const actorsMax = { Keeper: keepers, Follower: 1 + this.#nodes, Phoenix: this.#nodes };
     for (const { name, system } of this.#processes.values()) {
       const leak = leakOf(system, actorsMax, this.#nodes);
       if (leak !== undefined) return `${name} keeps ${leak}`;

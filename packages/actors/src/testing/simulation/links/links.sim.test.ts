@@ -4,6 +4,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { Relations } from '../../../relations.js';
 import { Letters } from '../../../remote/letters.js';
 import { Peer } from '../../../remote/peer.js';
+import { StandIns } from '../../../remote/stand-ins.js';
+import { Watches } from '../../../remote/watches.js';
 import { simulateActors } from '../simulate-actors.js';
 
 const SMALL = { workload: 'links', steps: 'preempted', nodes: 3, windows: 1 } as const;
@@ -15,7 +17,7 @@ const SEEDS = 20;
 test('CLUSTER-C9: monitors and links are told the truth amid preemptions', async () => {
   const report = await simulateActors({ ...CALM, seed: 1 });
   expect(report.violations).toEqual([]);
-  for (const count of ['lives', 'told', 'asks', 'preemptions'])
+  for (const count of ['lives', 'told', 'restartsTold', 'steals', 'asks', 'preemptions'])
     expect(report.counts[count], `of ${count}`).toBeGreaterThan(100);
 });
 
@@ -35,18 +37,28 @@ const { sever } = Relations.prototype;
 
 const FAULTS = [
   {
-    what: 'FATES-1, RELATIONS-8: a link that is severed together with the next',
+    what: 'RESTARTS-2, RELATIONS-8: a link that is severed together with the next',
     breaks: () => vi.spyOn(Relations.prototype, 'sever')
       .mockImplementation(function (this: Relations, own, other, exit) {
         sever.call(this, own, other, exit);
         this.unlink(own, other);
       }),
-    sentence: /a link of n\d\.\d+ on actor \d+ is not told after/,
+    sentence: /a link of n\d\.\d+ on the child of .* is not told the exit of incarnation/,
+  },
+  {
+    what: 'FATES-1: a node that watches no actor for others',
+    breaks: () => vi.spyOn(Watches.prototype, 'begin').mockReturnValue(),
+    sentence: /of n\d\.\d+ on actor \d+ is not told after/,
   },
   {
     what: 'FATES-2: a node that tells every exit as normal',
     breaks: () => vi.spyOn(Peer.prototype, 'reasonFor').mockReturnValue('normal'),
     sentence: /is told normal, and it has ended as crashed$/,
+  },
+  {
+    what: 'RESTARTS-2: a node that keeps the exits of a child to itself',
+    breaks: () => vi.spyOn(StandIns.prototype, 'exited').mockReturnValue(),
+    sentence: /a monitor of n\d\.\d+ on the child of .* is not told the exit of incarnation/,
   },
   {
     what: 'LINKS-1: a letter that is dropped',

@@ -35,6 +35,8 @@ export class MemberSystems {
   readonly #scene: SimulationScene;
   readonly #breakage: Breakage;
   readonly #steps: Steps;
+  /** By node: looks at what its last process has had since the look before. */
+  readonly #looks = new Map<string, () => void>();
   #preemptions = 0;
 
   constructor(scene: SimulationScene, breakage: Breakage, steps: Steps) {
@@ -53,6 +55,7 @@ export class MemberSystems {
     behaviours: readonly AnyBehaviour[],
     sizes: Partial<SteppedOptions> = {},
   ): Promise<{ readonly woken: WokenSystem; readonly random: Random }> {
+    this.#looks.get(id)?.(); // the last second of the process before
     const { seat: breakSeat, timers: breakTimers } = this.#breakage;
     const random = parts.random.fork('actors');
     const own = { ...parts, random, timers: breakTimers?.(parts.timers) ?? parts.timers };
@@ -62,22 +65,31 @@ export class MemberSystems {
     const place = { seat: breakSeat?.(seat) ?? seat, root: ROOT };
     const options = { ...SIZES, ...sizes, behaviours, place, seed: random.u32() };
     const woken = wokenSystem(own, options, this.#steps);
-    void this.#watch(`${id}.${start}`, woken, parts.timers);
+    const look = this.#lookAt(`${id}.${start}`, woken);
+    this.#looks.set(id, look);
+    void repeat(look, parts.timers);
     return { woken, random };
   }
 
-  /** For as long as its process runs. */
-  async #watch(name: string, woken: WokenSystem, timers: Timers): Promise<void> {
+  #lookAt(name: string, woken: WokenSystem): () => void {
     const { exits, events } = woken.system;
-    for (let seen = { exits: 0, events: 0, preemptions: 0 }; ;) {
-      await timers.sleep(LOOK_MS);
+    let seen = { exits: 0, events: 0, preemptions: 0 };
+    return () => {
       for (const news of [...exits.slice(seen.exits), ...events.slice(seen.events)]) {
         const error = errorIn(news);
         if (error !== undefined) this.#scene.violate(`${name} has an error: ${error}`);
       }
       this.#preemptions += woken.preemptions - seen.preemptions;
       seen = { exits: exits.length, events: events.length, preemptions: woken.preemptions };
-    }
+    };
+  }
+}
+
+/** For as long as the process of these timers runs. */
+async function repeat(look: () => void, timers: Timers): Promise<void> {
+  for (;;) {
+    await timers.sleep(LOOK_MS);
+    look();
   }
 }
 

@@ -114,6 +114,11 @@ export class DeadLetters {
     this.#words[this.#slots + slot * SLOT_WORDS + TO_LOW] = 0;
   }
 
+  /** The slot whose message has just ended is not given back: it becomes a letter (SURVEY-3). */
+  keep(): void {
+    this.#words[this.#releasing] = 0;
+  }
+
   /** Finishes for the thread that had this index before and died (LETTERS-1). */
   succeed(): void {
     const words = this.#words;

@@ -5,7 +5,8 @@
 import { indexOfId } from './actor-id.js';
 import type { ExitReason } from './contract/behaviour.js';
 import { textOf } from './errors.js';
-import { ActorBlock } from './layouts.js';
+import { ActorBlock, ActorRelations, ThreadBlock } from './layouts.js';
+import { Phase } from './phases.js';
 import { refuseRequest } from './reply.js';
 import type { IdWords } from './spawn.js';
 import type { ActorThread } from './thread.js';
@@ -15,7 +16,9 @@ const BLOCK_WORDS = ActorBlock.size / 4;
 const {
   argsBlock: ARGS_BLOCK, behaviour: BEHAVIOUR, heapBlock: HEAP_BLOCK, mailboxHead: HEAD,
 } = ActorBlock.plain;
-const { exitDetail: EXIT_DETAIL, idHigh: ID_HIGH, idLow: ID_LOW } = ActorBlock.word;
+const { exitDetail: EXIT_DETAIL, idHigh: ID_HIGH, idLow: ID_LOW, phase: PHASE } = ActorBlock.word;
+const { endingExit: OWN_EXIT, endingHigh: OWN_HIGH, endingLow: OWN_LOW } = ThreadBlock.word;
+const RELATIONS_WORDS = ActorRelations.size / 4;
 
 /**
  * Ends an actor for good. `idLow` is stored and the mailbox closed atomically: who reaches the
@@ -27,11 +30,19 @@ export type FinalEnd = (index: number, reason: ExitReason, error: unknown, exit?
 
 /** One thread's. A closure, so that the memory is a constant of its code. See BlockRoutines. */
 export function createFinalEnd(thread: ActorThread): FinalEnd {
-  const { words, mail: { blocks, posts, ring }, memory: { indices }, programs } = thread;
+  const { words, mail: { blocks, posts, ring, threadBlock: own }, memory, programs } = thread;
+  const { indices, region: { plan: { sections } } } = memory;
+  const ends = sections.actorRelations.word + ActorRelations.word.ends;
   return (index, reason, error, exit = 0) => {
     const block = blocks + index * BLOCK_WORDS;
     const low = words[block + ID_LOW];
     const high = words[block + ID_HIGH];
+    // SUCCESSION-8: the block will say neither.
+    if (exit !== 0 && words[ends + index * RELATIONS_WORDS] > 0) {
+      words[own + OWN_LOW] = low;
+      words[own + OWN_HIGH] = high;
+      words[own + OWN_EXIT] = exit;
+    }
     ring.exclude(block);
     const next = posts.retire(index);
     if (next < 0) {
@@ -49,7 +60,7 @@ function clearAway(thread: ActorThread, id: IdWords, exit: number, text: string)
   const index = indexOfId(id.low);
   const block = mail.blocks + index * BLOCK_WORDS;
   if (words[memory.region.plan.sections.nameHints.word + index] !== 0) thread.names.ended(index);
-  thread.relations.exits.ended(id, exit);
+  tellRelations(thread, id, exit);
   mail.close(block);
   // MAILBOX-5
   while (words[block + HEAD] !== 0)
@@ -60,6 +71,27 @@ function clearAway(thread: ActorThread, id: IdWords, exit: number, text: string)
   const heapBlock = words[block + HEAP_BLOCK];
   words[block + HEAP_BLOCK] = 0;
   if (heapBlock !== 0) thread.heap.free(heapBlock);
+}
+
+/** Of the exit that was noted, if one was: this may be a successor, which knows no other. */
+function tellRelations({ words, mail, relations }: ActorThread, id: IdWords, exit: number): void {
+  const own = mail.threadBlock;
+  const noted = words[own + OWN_EXIT];
+  if (noted === 0) return relations.exits.ended(id, exit);
+  relations.exits.ended({ low: words[own + OWN_LOW], high: words[own + OWN_HIGH] }, noted);
+  words[own + OWN_EXIT] = 0;
+}
+
+/**
+ * Of a successor, before it ends any actor: finishes an end that the dead thread has noted, or
+ * forgets the note if nobody can have seen that end.
+ */
+export function resumeFinalEnd(thread: ActorThread, endForGood: (index: number) => void): void {
+  const { words, mail: { threadBlock: own } } = thread;
+  const low = words[own + OWN_LOW];
+  if (words[own + OWN_EXIT] !== 0 && words[thread.blockOf(low) + PHASE] === Phase.free)
+    endForGood(indexOfId(low));
+  words[own + OWN_EXIT] = 0;
 }
 
 /** Frees the text of an actor's last exit. */

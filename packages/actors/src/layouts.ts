@@ -149,10 +149,7 @@ export const ThreadBlock = struct(512, {
   hintSlot: 'i32',
   hintSender: 'i32',
   reservedShared: ['u8', 104],
-  /**
-   * Index of the thread that asks this one for actors, or 0 (ACTORS-S2). Read after every turn, so
-   * it is on no line that senders write.
-   */
+  /** The thread that asks for actors, or 0 (ACTORS-S2). Read after each turn: no sender's line. */
   stealRequest: 'i32',
   /** 1 when the watchdog has found the worker in a turn, until it looks at its clock (PACE-2). */
   isLookDue: 'i32',
@@ -161,7 +158,11 @@ export const ThreadBlock = struct(512, {
   reservedRequest: ['u8', 116],
   /** Runnable actors at the last pass of the loop. Idle workers read it. */
   runnable: 'i32',
-  reservedRunnable: ['u8', 124],
+  /** The exit of an actor with relations that is being ended for good, or 0; and its id. */
+  endingExit: 'i32',
+  endingLow: 'i32',
+  endingHigh: 'i32',
+  reservedRunnable: ['u8', 112],
   /** Rises at the start and at the end of every turn: odd = in a turn. */
   turnSequence: 'i32',
   turnActor: 'i32',

@@ -21,7 +21,7 @@ import type { DeadLetterCause } from './contract/inspection.js';
 import { CAUSES } from './dead-letters.js';
 import { ActorsError } from './errors.js';
 import { isThenable } from './generated/dispatch.js';
-import { ActorBlock, MessageSlot, ThreadBlock } from './layouts.js';
+import { ActorBlock, MessageSlot } from './layouts.js';
 import {
   BY_REFERENCE, CONTROL_THREAD, HOLDS_REFS, payloadKind, Phase, RETURNED_MESSAGE,
 } from './phases.js';
@@ -70,7 +70,7 @@ export function returnLetter(thread: ActorThread, slot: number, cause: DeadLette
   mail.notices.enter(indexOfId(low));
   thread.letters.end(slot, cause);
   memory.slots.transfer(slot, thread.index);
-  words[mail.threadBlock + ThreadBlock.word.releasing] = 0;
+  thread.letters.keep();
   const header = words[at + MESSAGE];
   if ((header & BY_REFERENCE) !== 0) thread.references.drop(slot);
   words[at + MESSAGE_INDEX] = header & MESSAGE_MASK;

@@ -5,7 +5,8 @@ import type { ActorRef } from '../contract/ref.js';
 import { far, fillHeap, near, standIn, Total } from '../fixtures/near-node.js';
 import { systemStats } from '../inspect.js';
 import { ref } from '../kinds.js';
-import { reasonNumber } from '../phases.js';
+import { ThreadBlock } from '../layouts.js';
+import { CONTROL_THREAD, reasonNumber } from '../phases.js';
 import { KEPT } from './ended-stand-ins.js';
 import { FrameKind } from './frame.js';
 
@@ -41,6 +42,15 @@ test('LETTER-3: with a full heap a letter comes without its payload', async () =
   await system.settle();
   expect(letters).toEqual([['note', undefined]]);
   expect(systemStats(system.main).deadLetters.waiting).toBe(1);
+});
+
+test('SURVEY-3: the control thread does not claim to be giving back a letter', async () => {
+  const { link, system } = await afterWriting();
+  link.receive(FrameKind.bounce, link.last(FrameKind.tell));
+  await system.settle();
+  const { words, mail } = system.main;
+  const control = mail.threads + CONTROL_THREAD * ThreadBlock.size / 4;
+  expect([letters.length, words[control + ThreadBlock.word.releasing]]).toEqual([1, 0]);
 });
 
 test('LETTER-3, RECEPTION-2: one without a slot is counted, and closes no connection', async () => {

@@ -176,6 +176,7 @@ export class Letters {
     if (slot === 0) return false;
     this.#address(slot, from);
     thread.letters.end(slot, cause);
+    thread.letters.keep();
     thread.mail.notices.enter(indexOfId(sender.low));
     postLetter(thread, slot, sender);
     return true;

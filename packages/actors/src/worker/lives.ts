@@ -248,14 +248,17 @@ export class Lives {
   /** Ends an actor whose thread has died: nothing is left of it that could terminate. */
   abandon(index: number, reason: ExitReason, text: string): void {
     const block = this.blockOf(index);
-    const held = this.words[block + ACTIVATION];
-    const { mail } = this.thread;
+    const { words, mail } = this.thread;
+    const held = words[block + ACTIVATION];
     // Else it has ended already. The last of a series is not in hand while it is in the list.
-    const isInHand = held > 0 && mail.isFor(this.words[block + ID_LOW], held) &&
-      (held !== this.words[block + HEAD] || hasFollowers(mail, held));
+    const isInHand = held > 0 && mail.isFor(words[block + ID_LOW], held) &&
+      (held !== words[block + HEAD] || hasFollowers(mail, held));
     if (isInHand) this.failInHand(index, held, reason, new Error(text));
-    if (held > 0) this.words[block + ACTIVATION] = ACTIVE;
-    this.ended(index, block, reason, text, new Error(text), Report.exited | Report.death);
+    if (held > 0) words[block + ACTIVATION] = ACTIVE;
+    // SUCCESSION-8. While it starts, that is the exit before.
+    const isTold = words[block + SCHEDULED] === EXITED && words[block + PHASE] !== Phase.starting;
+    const told = isTold ? this.lastReason(block) : reason;
+    this.ended(index, block, told, text, new Error(text), Report.exited | Report.death);
   }
 
   /** Ends an actor that was released (FINAL-ENDS-1), or whose thread died in the midst of that. */

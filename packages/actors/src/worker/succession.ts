@@ -18,8 +18,11 @@
  *   whose signals and timers it leaves alone.
  * SUCCESSION-7: a message in no place that a dead thread was just sending is returned. It may never
  *   have been queued, and would then overtake those in the remote stack.
+ * SUCCESSION-8: an exit that a monitor or a link may have heard of keeps its reason for the rest,
+ *   unless it is of a child whose start had not completed.
  */
 import { doubtOf, isStillInDoubt } from '../doubt.js';
+import { resumeFinalEnd } from '../final-end.js';
 import { ActorBlock, MessageSlot, ThreadBlock } from '../layouts.js';
 import { settleDebts } from '../mail-account.js';
 import type { Mailboxes } from '../mailbox.js';
@@ -111,6 +114,7 @@ export class Succession {
     this.#mail.handoffs.recover();
     this.#eachOwn((index) => this.#thread.actorTimers.mend(index));
     this.#resignal();
+    resumeFinalEnd(this.#thread, (index) => this.#scheduler.lives.endForGood(index));
     this.#endTurn(lost);
     this.#eachOwn((index, block) => this.#goOn(index, block));
     this.#takeHanded();
@@ -162,8 +166,8 @@ export class Succession {
     const inDoubt = this.#slotsInDoubt();
     const restore = (index: number, block: number): void => {
       const words = this.#words;
-      // Until it is this one's turn, nobody puts it into the run queue.
-      words[block + plain.scheduled] = 1;
+      // Until it is this one's turn, nobody puts it into the run queue. EXITED stays.
+      words[block + plain.scheduled] ||= 1;
       words[block + plain.mailboxTail] = this.#takeReferences(block);
       for (const slot of mail.get(index) ?? []) {
         if (slot === inHand && this.#turnActor() === index) continue;

@@ -150,6 +150,21 @@ test('DRAIN-3: a node that stops returns all that waits for its actors', async (
   expect(await writer.ask.returned()).toBeGreaterThan(0);
 });
 
+test('DRAIN-4: what a node has sent just before it stops arrives', async () => {
+  const address = await freeAddress();
+  const near = await join('g', undefined, address);
+  const far = await join('h', address, await freeAddress());
+  const names = Array.from({ length: 20 }, (_, n) => `sum ${n}`);
+  const sums = names.map(() => near.spawn(Sum, 0));
+  for (const [n, sum] of sums.entries()) near.register(names[n], sum);
+  const refs = names.map((name) => far.actorOn('g', name, Sum));
+  await Promise.all(refs.map((sum) => sum.ask.get()));
+  for (let n = 0; n < 100; n++) for (const sum of refs) sum.tell.count('x'.repeat(10_000));
+  await far.stop();
+  await expect.poll(() => Promise.all(sums.map((sum) => sum.ask.get())), { timeout: 10_000 })
+    .toEqual(sums.map(() => 100));
+});
+
 test('PLACE-4: the successor of a worker sends to a key through the same place', async () => {
   const system = await join('g', undefined, await freeAddress());
   const author = system.spawn(Author);

@@ -3,6 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { actor } from '../behaviour.js';
 import type { ActorRef } from '../contract/ref.js';
 import { pass, settled } from '../fixtures/stepping.js';
+import { systemStats } from '../inspect.js';
 import { ref, reply, u32, value } from '../kinds.js';
 import { child, supervisor } from '../supervisor-spec.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
@@ -34,6 +35,7 @@ export const Bin = actor(import.meta.url, 'Bin', {
   init: (_self, _key: string) => undefined,
   messages: { put: value<string>() },
   receive: { put: (_self, { value: word }) => void heard.push(word) },
+  terminate: () => endShelf(),
 });
 
 type ShelfRef = ActorRef<typeof Shelf>;
@@ -403,4 +405,49 @@ test('a reference to a name ends with its actor once its own node closes its lin
   b.exit(shelf, 'killed');
   await nodes.settle();
   expect([close.mock.calls.length, named.alive]).toEqual([1, false]);
+});
+
+test('SHUTDOWN-5: a key that a leave has moved is told of as shut down, however late', async () => {
+  const { nodes, a, b } = scene();
+  b.sharded('bins', Bin);
+  const bin = a.sharded('bins', Bin, { hosts: false }).of('one');
+  a.spawn(0, Shelf).tell.watch({ other: bin });
+  bin.tell.put('kept');
+  await pass(nodes, 2_000, 100);
+  const end = Promise.withResolvers<void>();
+  endShelf = () => end.promise;
+  void b.leave();
+  await pass(nodes, 50);
+  // It ends, and the control thread has its timer and its port before it looks at that.
+  end.resolve();
+  await b.time.run(0);
+  b.step(0);
+  await b.time.run(30);
+  for (const name of ['news', 'control']) b.ends.find((one) => one.name === name)?.step();
+  await b.time.run(0);
+  await pass(nodes, 100);
+  expect(heard).toEqual(['kept', 'shutdown']);
+});
+
+test('LETTER-2: mail that goes back to a node which has just stopped is counted', async () => {
+  const { nodes, a, b } = scene();
+  startShelf = () => new Promise(() => undefined);
+  const own = a.spawn(0, Shelf);
+  a.main.names.register('shelf', own);
+  const shelf = b.actorOn('a', 'shelf', Shelf);
+  const count = shelf.room + 10; // more than its mailbox takes
+  for (let n = 0; n < count; n++) {
+    await nodes.settle();
+    shelf.tell.put('unread');
+  }
+  await nodes.settle();
+  b.stop();
+  await pass(nodes, 2_000, 100);
+  nodes.change('b', 'suspect');
+  a.exit(own, 'killed');
+  await pass(nodes, 100);
+  nodes.change('b', 'gone');
+  await pass(nodes, 100);
+  const counts = [a, b].flatMap(({ main }) => Object.values(systemStats(main).deadLetters));
+  expect(counts.reduce((sum, one) => sum + one)).toBe(count);
 });

@@ -27,7 +27,7 @@ import { refuseRequest } from '../reply.js';
 import type { IdWords } from '../spawn.js';
 import type { ActorThread } from '../thread.js';
 import type { ClusterActors } from './cluster-actors.js';
-import { drain, drainReturns } from './drain.js';
+import { drain, drainAtStop } from './drain.js';
 import { FrameKind } from './frame.js';
 import type { HandOns } from './hand-ons.js';
 import type { IncomingMail } from './incoming.js';
@@ -93,14 +93,19 @@ export class Departure {
 
   /** Hands the shards over. A leave under way gets time first: it may have the only vote. */
   async beginStop(): Promise<void> {
-    const { thread, peers, clusterActors } = this.#parts;
+    const { thread, peers, ready, clusterActors } = this.#parts;
     this.#announce();
     await new Promise<void>((resolve) => {
       const limit = thread.timers.after(LEAVE_GRACE_MS, resolve);
       void this.#handingOver.then(() => limit.cancel()).then(resolve);
     });
     await clusterActors.shards.leave();
-    if (this.#isLeaving) peers.tellShutdownsAs('nodeLost');
+    if (!this.#isLeaving) return;
+    // What was handed over has shut down, and its ends may not have been looked at.
+    ready.step();
+    peers.flush();
+    await until(thread, thread.askTimeoutMs, () => !ready.waits);
+    peers.tellShutdownsAs('nodeLost');
   }
 
   /** Before the workers end: what they would not handle any more goes back (DRAIN-3). */
@@ -116,7 +121,7 @@ export class Departure {
     if (this.#onDecided !== undefined) this.#onDecided(await this.#decide());
     else await this.#awaitActors();
     clusterActors.close();
-    await drainReturns(thread, peers, () => {
+    await drainAtStop(thread, peers, () => {
       this.#refuse(standIns.stuck);
       return this.#hasMail();
     }, () => this.isOut);

@@ -11,18 +11,19 @@ import { child, supervisor } from '../supervisor-spec.js';
 import type { SteppedEnd } from '../testing/end.js';
 import { steppedCluster } from '../testing/stepped-cluster.js';
 import type { SteppedSystem } from '../testing/stepped.js';
-import { drain, drainReturns } from './drain.js';
+import { drain, drainAtStop } from './drain.js';
 import { FrameKind } from './frame.js';
 import type { Peer } from './peer.js';
 import { Peers } from './peers.js';
 
-/** A node a, whose frames for b arrive so long after they were sent. */
-function scene(state: Neighbour['state'], delayMs = Infinity) {
+/** A node a, whose frames for b arrive so long after they were sent, or after each other. */
+function scene(state: Neighbour['state'], delayMs = Infinity, isNarrow = false) {
   const { clock, timers, run } = virtualTime();
-  let buffered = 0;
+  let [buffered, parcels] = [0, 0];
   const send: ClusterSeat['send'] = (_to, { length }) => {
     buffered += length;
-    if (delayMs < Infinity) timers.after(delayMs, () => void (buffered -= length));
+    const ms = isNarrow ? delayMs * (parcels += 1) : delayMs;
+    if (ms < Infinity) timers.after(ms, () => void (buffered -= length));
   };
   const seat = { id: 'a', number: 1, send, bufferedBytes: (_to: string) => buffered };
   const peers = new Peers(seat as ClusterSeat, timers, () => undefined);
@@ -45,7 +46,7 @@ test('DRAIN-2: a leave waits for a suspect node, and a stop does not', async () 
   const { time, peers, endOf } = scene('suspect');
   const { askTimeoutMs: limitMs } = time;
   const waits =
-    [drain(time, limitMs, peers, () => true), drainReturns(time, peers, () => true, no)];
+    [drain(time, limitMs, peers, () => true), drainAtStop(time, peers, () => true, no)];
   expect(await Promise.all(waits.map(endOf))).toEqual([5_000, 0]);
 });
 
@@ -80,19 +81,52 @@ test.for([
 test.for([
   { kind: 'bounce', bytes: 0, state: 'alive', ms: 100 },
   { kind: 'letter', bytes: 5_000, state: 'alive', ms: 100 },
-  { kind: 'tell', bytes: 0, state: 'alive', ms: 0 },
   { kind: 'bounce', bytes: 0, state: 'suspect', ms: 0 },
 ] as const)('DRAIN-3: a stop waits $ms ms for a $kind to a node that is $state', async (given) => {
   const { time, peers, b, endOf } = scene(given.state, 100);
   b.send(FrameKind[given.kind], { payload: new Uint8Array(given.bytes) });
-  expect(await endOf(drainReturns(time, peers, no, no))).toBe(given.ms);
+  expect(await endOf(drainAtStop(time, peers, no, no))).toBe(given.ms);
+});
+
+test.for([
+  { kind: 'tell', state: 'alive', delayMs: 100, ms: 100 },
+  { kind: 'end', state: 'alive', delayMs: 100, ms: 100 },
+  { kind: 'tell', state: 'alive', delayMs: Infinity, ms: 1_000 },
+  { kind: 'tell', state: 'suspect', delayMs: 100, ms: 0 },
+  { kind: 'pause', state: 'alive', delayMs: 100, ms: 0 },
+] as const)('DRAIN-4: a $kind that takes $delayMs ms to a node that is $state', async (given) => {
+  const { time, peers, b, endOf } = scene(given.state, given.delayMs);
+  b.send(FrameKind[given.kind], {});
+  expect(await endOf(drainAtStop(time, peers, no, no))).toBe(given.ms);
+});
+
+test.for([[3, 1_800], [20, 5_000]])(
+  'DRAIN-4: %i parcels on a slow line are waited for %i ms',
+  async ([count, ms]) => {
+    const { time, peers, b, endOf } = scene('alive', 600, true);
+    for (let parcel = 0; parcel < count; parcel++) {
+      b.send(FrameKind.tell, {});
+      peers.flush();
+    }
+    expect(await endOf(drainAtStop(time, peers, no, no))).toBe(ms);
+  },
+);
+
+test('DRAIN-4: a stop waits neither for a node that goes too, nor for later mail', async () => {
+  const [going, busy] = [scene('alive'), scene('alive', 100)];
+  for (const { b } of [going, busy]) b.send(FrameKind.tell, {});
+  going.time.timers.after(30, () => void (going.b.isDeparting = true));
+  busy.time.timers.after(80, () => busy.b.send(FrameKind.reply, {}));
+  const ends = [going, busy].map(({ time, peers, endOf }) =>
+    endOf(drainAtStop(time, peers, no, no)));
+  expect(await Promise.all(ends)).toEqual([30, 100]);
 });
 
 test.for([[1_000, 1_000], [Infinity, 5_000]])(
   'DRAIN-3: a node that is out after %d ms waits for its mail for %d ms',
   async ([outMs, ms]) => {
     const { time, peers, isAfter, endOf } = scene('alive');
-    expect(await endOf(drainReturns(time, peers, () => true, isAfter(outMs)))).toBe(ms);
+    expect(await endOf(drainAtStop(time, peers, () => true, isAfter(outMs)))).toBe(ms);
   },
 );
 

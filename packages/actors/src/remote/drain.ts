@@ -8,6 +8,9 @@
  * DRAIN-3: its link has acknowledged what waited at its actors and stand-ins, so nobody else can
  *   return that. It goes when the senders have it back, also what came meanwhile; within the same
  *   limits.
+ * DRAIN-4: a link that is closed loses some of what is under way. So a stop waits for what it has
+ *   sent, tells and ends, while more of that arrives: the node may just have died. Not for one that
+ *   goes too, which may have closed its links.
  */
 import type { ActorThread } from '../thread.js';
 import type { Peer } from './peer.js';
@@ -15,6 +18,8 @@ import type { Peers } from './peers.js';
 import { until } from './until.js';
 
 const LOOK_MS = 2;
+/** Without an arrival, until a stop gives a node up (DRAIN-4). */
+const STALL_MS = 1_000;
 
 type Time = Pick<ActorThread, 'clock' | 'timers' | 'askTimeoutMs'>;
 
@@ -38,17 +43,35 @@ export async function drain(
 }
 
 /**
- * Before a stop, when the actors have ended: DRAIN-3 alone. Mail that is paused is not for
+ * Before a stop, when the actors have ended: DRAIN-3 and -4. Mail that is paused is not for
  * `hasMail`: two nodes that stop would wait for each other.
  * @param isOut true once the node is no member, so that no other takes anything of it
  */
-export function drainReturns(
+export async function drainAtStop(
   time: Time,
   peers: Peers,
   hasMail: () => boolean,
   isOut: () => boolean,
 ): Promise<void> {
-  const waitsFor = (peer: Peer): boolean =>
-    peer !== peers.self && peer.state === 'alive' && (peer.isOwedMail || hasMail());
-  return until(time, time.askTimeoutMs, () => isOut() || !peers.all.some(waitsFor));
+  const { clock, askTimeoutMs } = time;
+  const endMs = clock.monotonicMs() + askTimeoutMs;
+  const waitWhile = (holds: (peer: Peer) => boolean): Promise<void> =>
+    until(time, endMs - clock.monotonicMs(), () => isOut() ||
+      !peers.all.some((peer) => peer !== peers.self && peer.state === 'alive' && holds(peer)));
+  const isOwed = (peer: Peer): boolean => peer.isOwedMail || hasMail();
+  await waitWhile(isOwed);
+  peers.flush();
+  const arrivals = new Map(peers.all.map((peer) => [peer, arrivalAt(peer, clock)]));
+  await waitWhile((peer) => isOwed(peer) || arrivals.get(peer)?.() === true);
+}
+
+/** @returns whether what the node has been sent by now is still to be waited for (DRAIN-4) */
+function arrivalAt(peer: Peer, clock: Time['clock']): () => boolean {
+  const { awaitedBytes } = peer;
+  let last = { bytes: peer.arrivedBytes, ms: clock.monotonicMs() };
+  return () => {
+    const now = { bytes: peer.arrivedBytes, ms: clock.monotonicMs() };
+    if (now.bytes > last.bytes) last = now;
+    return now.bytes < awaitedBytes && now.ms - last.ms < STALL_MS && !peer.isDeparting;
+  };
 }

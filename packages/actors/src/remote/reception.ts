@@ -231,7 +231,10 @@ export class Reception {
   }
 
   #undo(to: string, frame: Frame, cause: ReturnCause): void {
-    const { peers, letters, outgoing, requests, end } = this.#parts;
+    const { thread, peers, letters, outgoing, requests, end } = this.#parts;
+    // Its sender's node was to count it, and may have.
+    if (frame.kind === FrameKind.bounce)
+      thread.letters.count(cause === 'unknown' ? cause : 'waiting');
     const peer = peers.addressee(to, frame);
     if (peer === undefined) return;
     peer.forgetTold();

@@ -159,10 +159,11 @@ test('DRAIN-4: what a node has sent just before it stops arrives', async () => {
   for (const [n, sum] of sums.entries()) near.register(names[n], sum);
   const refs = names.map((name) => far.actorOn('g', name, Sum));
   await Promise.all(refs.map((sum) => sum.ask.get()));
-  for (let n = 0; n < 100; n++) for (const sum of refs) sum.tell.count('x'.repeat(10_000));
+  const text = 'x'.repeat(10_000);
+  for (let n = 0; n < 150; n++) for (const sum of refs) await sum.tellWait.count(text);
   await far.stop();
   await expect.poll(() => Promise.all(sums.map((sum) => sum.ask.get())), { timeout: 10_000 })
-    .toEqual(sums.map(() => 100));
+    .toEqual(sums.map(() => 150));
 });
 
 test('PLACE-4: the successor of a worker sends to a key through the same place', async () => {

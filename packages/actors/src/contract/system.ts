@@ -280,7 +280,8 @@ export interface ActorSystem extends BufferAllocator, NameRegistry, ClusterNameR
    * Stops the trees in reverse order, then the workers; actors without a supervisor have 5 s for
    * their `terminate`, and are killed then. Pending asks fail with ACTORS_SYSTEM_STOPPED, and no
    * actor is alive any more. Idempotent. A `leave` under way has 3 s to be confirmed by a
-   * majority; then this waits for its end.
+   * majority; then this waits for its end. Mail under way to other nodes is waited for while it
+   * arrives, for `askTimeoutMs` at most; mail that its actor has no room for is not.
    */
   stop(): Promise<void>;
   /** `stop`, for `await using`. A node stays a member of its cluster. */

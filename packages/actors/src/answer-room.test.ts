@@ -42,7 +42,8 @@ async function scene() {
   const arrive = (count: number): void => {
     for (const sent of link.attachments.splice(0, count)) link.handler?.attachments.free(sent);
   };
-  const freeSegments = (): number => HEAP_MIB - system.main.memory.blocks.ownedSegments();
+  /** But the last (LAST-SEGMENT-1). */
+  const freeSegments = (): number => HEAP_MIB - 1 - system.main.memory.blocks.ownedSegments();
   const { mail, memory } = system.main;
   const sleeping = mail.threadBlock + ThreadBlock.word.sleeping;
   /** Whether the main thread is woken by that. */

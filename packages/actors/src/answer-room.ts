@@ -60,7 +60,9 @@ export function uncountAnswer(thread: ActorThread, bytes: number): void {
 
 function sparedSegments(thread: ActorThread, bytes: number): number {
   const part = bytes < ATTACHED_BYTES_MIN ? SPARED_PART.small : SPARED_PART.large;
-  return Math.round(part * Atomics.load(thread.words, countWord(thread)) / SEGMENT_GRANULES);
+  const granules = Atomics.load(thread.words, countWord(thread));
+  const spared = Math.round(part * granules / SEGMENT_GRANULES);
+  return spared === 0 ? 0 : spared + 1; // LAST-SEGMENT-1
 }
 
 function countWord({ memory }: ActorThread): number {

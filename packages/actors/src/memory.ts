@@ -38,7 +38,7 @@ import { PrivateBlock } from './private-block.js';
 import { ACTOR_HEAP_SIZE_MAX, MAX_BEHAVIOURS, MAX_SYSTEM_ACTORS } from './limits.js';
 import { nameSections } from './names-table.js';
 import type { NameSection } from './names-table.js';
-import { FIRST_WORKER_THREAD } from './phases.js';
+import { CONTROL_THREAD, FIRST_WORKER_THREAD } from './phases.js';
 import { RingBlock } from './ring-block.js';
 import { timerSections } from './timer-records.js';
 import type { TimerSection } from './timer-records.js';
@@ -230,6 +230,8 @@ export function isOverLimit({ cause }: ActorsError): boolean {
  *
  * SHARES-1: a word for each block counts its holders but one. Only a holder changes it; who takes
  *   it below 0 was the last, sets it back and frees the block.
+ * LAST-SEGMENT-1: in a cluster the last of several segments is the control thread's. Mail that
+ *   waits for a key or a singleton could else leave no room for the arguments of its start.
  */
 export class ThreadHeap {
   private readonly blocks: BlockHeap;
@@ -240,7 +242,9 @@ export class ThreadHeap {
 
   constructor(memory: SystemMemory, thread: number) {
     this.blocks = memory.blocks;
-    this.end = memory.blocks.thread(thread);
+    const node = memory.region.plan.sections.system.word + SystemBlock.word.node;
+    const mayTakeAll = thread === CONTROL_THREAD || memory.sizes.heapMiB === 1;
+    this.end = memory.blocks.thread(thread, () => (mayTakeAll || this.words[node] === 0 ? 0 : 1));
     this.bytes = Buffer.from(memory.region.buffer);
     this.words = memory.region.words;
     this.shares = memory.region.plan.sections.blockShares.word;

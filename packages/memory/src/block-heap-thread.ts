@@ -65,8 +65,10 @@ export interface HeapMemory {
 }
 
 /** This thread's end. Takes over the segments of an earlier end of the index (BLOCK-HEAP-4). */
-export function createBlockHeapThread(memory: HeapMemory, index: number): BlockHeapThread {
-  return new ThreadEnd(memory, index);
+export function createBlockHeapThread(
+  memory: HeapMemory, index: number, spared: () => number,
+): BlockHeapThread {
+  return new ThreadEnd(memory, index, spared);
 }
 
 /** Smallest class whose blocks hold `sizeBytes`. */
@@ -88,17 +90,19 @@ class ThreadEnd implements BlockHeapThread {
   readonly #words: Int32Array;
   readonly #table: number;
   readonly #index: number;
+  readonly #spared: () => number;
   readonly #stack: number;
   /** First free block of each class, 0 = none. */
   readonly #lists: Int32Array;
   readonly #kept: Int32Array;
   readonly #keptCount: Int32Array;
 
-  constructor(memory: HeapMemory, index: number) {
+  constructor(memory: HeapMemory, index: number, spared: () => number) {
     this.#memory = memory;
     this.#words = memory.words;
     this.#table = memory.table - 2;
     this.#index = index;
+    this.#spared = spared;
     this.#stack = memory.stacks + index * LINE_WORDS;
     this.#lists = new Int32Array(WHOLE + 1);
     this.#kept = new Int32Array(WHOLE + 1);
@@ -270,7 +274,7 @@ class ThreadEnd implements BlockHeapThread {
    */
   #claim(): boolean {
     const { words, owners, segments } = this.#memory;
-    for (let segment = 0; segment < segments; segment++) {
+    for (let segment = 0, end = segments - this.#spared(); segment < end; segment++) {
       if (Atomics.load(words, owners + segment) !== 0) continue;
       if (Atomics.compareExchange(words, owners + segment, 0, this.#index + 1) !== 0) continue;
       this.#link(1 + segment * SEGMENT_GRANULES, WHOLE);

@@ -35,6 +35,16 @@ describe('a block heap', () => {
     expect(heap.sizeBytes(1)).toBe(sizeBytes);
   });
 
+  it('leaves the last segments to others, for as long as an end is to spare them', () => {
+    const { heap } = newHeap(4);
+    let spared = 2;
+    const [sparing, other] = [heap.thread(0, () => spared), heap.thread(1)];
+    const takes = (end = sparing): boolean => end.allocate(BLOCK_BYTES_MAX) !== 0;
+    expect([takes(), takes(), takes(), takes(other)]).toEqual([true, true, false, true]);
+    spared = 0;
+    expect([takes(), takes()]).toEqual([true, false]);
+  });
+
   it('BLOCK-HEAP-1: says where a block lies', () => {
     const { heap, words } = newHeap(2);
     const end = heap.thread(0);

@@ -62,8 +62,9 @@ export interface BlockHeap {
   readonly blockCount: number;
   /**
    * This thread's end. At most one living end for each index; see BLOCK-HEAP-4 for its successor.
+   * @param spared how many of the last segments it leaves to others; asked whenever it needs one
    */
-  thread(index: number): BlockHeapThread;
+  thread(index: number, spared?: () => number): BlockHeapThread;
   /** Of a live block, by who owns it. Travels with the id. */
   generation(block: number): number;
   /** True while the block is live in this generation. */
@@ -132,13 +133,13 @@ export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): Blo
   return Object.freeze({
     segments,
     blockCount: segments * SEGMENT_GRANULES,
-    thread(index: number): BlockHeapThread {
+    thread(index: number, spared: () => number = () => 0): BlockHeapThread {
       if (!Number.isSafeInteger(index) || index < 0 || index >= threads) {
         throw new MemoryError('MEMORY_LIMIT',
           `thread index ${index} of a block heap, the limit is ${threads - 1}`);
       }
       requireWords('a block heap', words, end);
-      return createBlockHeapThread(memory, index);
+      return createBlockHeapThread(memory, index, spared);
     },
     generation: (block: number): number => Atomics.load(words, state(block)),
     isLive,

@@ -189,9 +189,7 @@ test('ATTACHMENT-2: none waits for room that those behind it have', async () => 
   const node = await withTotal();
   const { link, system, own } = node;
   const { heap } = system.main;
-  const blocks: number[] = [];
-  for (let block = heap.tryAllocate(2 ** 20); block !== 0; block = heap.tryAllocate(2 ** 20))
-    blocks.push(block);
+  const blocks = fillHeap(system, 2 ** 20);
   const first = msgpackCodec().encode('x'.repeat(900_000));
   expect(link.handler?.attachments.allocate(first.length)).toBeUndefined();
   link.receive(FrameKind.ask, { ...own, number: 0, detail: 5 }, first);

@@ -2,7 +2,7 @@
 import { msgpackCodec } from '@ganglion/runtime';
 import { expect, test } from 'vitest';
 import type { ActorRef } from '../contract/ref.js';
-import { near, Total } from '../fixtures/near-node.js';
+import { fillHeap, near, Total } from '../fixtures/near-node.js';
 import type { Near } from '../fixtures/near-node.js';
 import { inspectActor } from '../inspect.js';
 import { ThreadBlock } from '../layouts.js';
@@ -119,7 +119,7 @@ test('BACKLOG-2: one goes that has itself taken the last segment', async () => {
   const payload = msgpackCodec().encode('x'.repeat(900_000));
   const berth = node.link.handler?.attachments.allocate(payload.length);
   berth?.set(payload);
-  occupy(node, 0);
+  fillHeap(node.system, 2 ** 20);
   node.link.receive(FrameKind.ask, { ...own, detail: LENGTH, fromLow: 5_000 }, berth);
   expect(node.queued(own)).toBe(1);
 });

@@ -235,6 +235,17 @@ test('a successor has a seed that can be one, also in a system with the largest'
   expect(started.map(({ data }) => Number.isSafeInteger(data.seed))).toEqual([true, true, true]);
 });
 
+test('a worker that dies while it ends its actors is an event, as no other is', async () => {
+  const { workers, started, events, time } = staged();
+  const stopped = workers.stop(() => undefined);
+  started[0].say({ kind: 'ended' });
+  started[1].exit();
+  await time.run(0);
+  started[0].say({ kind: 'stopped' });
+  await stopped;
+  expect(events).toEqual([expect.objectContaining({ kind: 'workerLost', worker: 1 })]);
+});
+
 test('LAST-ENDS-1: a worker that does not stop is ended, and an event says so', async () => {
   const { workers, started, events, time } = staged();
   const stopped = workers.stop(() => undefined);

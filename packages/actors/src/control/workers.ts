@@ -105,6 +105,8 @@ export class Workers {
   #doubts: Promise<void> = Promise.resolve();
   #look = 0;
   #ready = 0;
+  /** Workers whose end in a stop is no news. */
+  readonly #dismissed = new Set<number>();
   #deaths = 0;
   #stopping = false;
 
@@ -206,6 +208,7 @@ export class Workers {
         this.#onStopped[worker]?.();
         return;
       case 'stopped':
+        this.#dismissed.add(worker);
         void this.#threads[worker]?.terminate();
     }
   }
@@ -236,15 +239,12 @@ export class Workers {
 
   #exited(worker: number, exitCode: number): void {
     this.#threads[worker] = undefined;
-    const onStopped = this.#onStopped[worker];
-    if (onStopped !== undefined) {
-      onStopped();
-      return;
-    }
     const { emit, onDeath, onLost, clock } = this.#parts;
     const ended = `its worker thread ended with code ${exitCode}`;
     const { reason, text } = this.#causes[worker] ?? { reason: 'crashed', text: ended };
-    emit({ kind: 'workerLost', worker, text });
+    if (!this.#dismissed.has(worker)) emit({ kind: 'workerLost', worker, text });
+    const onStopped = this.#onStopped[worker];
+    if (onStopped !== undefined) return onStopped();
     this.#endLooks();
     const losses = this.#losses.add(clock.monotonicMs(), LOSS_WINDOW_MS);
     const before = this.#succession?.worker === worker ? this.#succession : undefined;
@@ -377,6 +377,7 @@ export class Workers {
     return new Promise((resolve) => {
       const timer = timers.after(STOP_LIMIT_MS, () => {
         emit({ kind: 'workerLost', worker, text: `it did not stop within ${STOP_LIMIT_MS} ms` });
+        this.#dismissed.add(worker);
         void thread.terminate();
       });
       this.#onStopped[worker] = () => {

@@ -448,6 +448,6 @@ test('LETTER-2: mail that goes back to a node which has just stopped is counted'
   await pass(nodes, 100);
   nodes.change('b', 'gone');
   await pass(nodes, 100);
-  const counts = [a, b].flatMap(({ main }) => Object.values(systemStats(main).deadLetters));
-  expect(counts.reduce((sum, one) => sum + one)).toBe(count);
+  const [onA, onB] = [a, b].map(({ main }) => systemStats(main).deadLetters);
+  expect(onA.waiting + onB.notDelivered).toBe(count);
 });

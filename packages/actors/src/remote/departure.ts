@@ -45,6 +45,8 @@ import { until } from './until.js';
 const ALONE_MS = 1_000;
 /** That a stop gives a leave which is under way, to be confirmed and to hand over. */
 const LEAVE_GRACE_MS = 3_000;
+/** For the ends of keys and singletons to be told as `shutdown`, twice (SHUTDOWN-5). */
+const ENDS_MS = 2_000;
 /** See SHUTDOWN-3. */
 const SEARCH_MS = 1_000;
 /** The moment of SHUTDOWN-6, which is the end of an ask's time. */
@@ -101,10 +103,9 @@ export class Departure {
     });
     await clusterActors.shards.leave();
     if (!this.#isLeaving) return;
-    // What was handed over has shut down, and its ends may not have been looked at.
-    ready.step();
-    peers.flush();
-    await until(thread, thread.askTimeoutMs, () => !ready.waits);
+    // The ends of what was handed over may not have been looked at. They may wait for its links,
+    // and are behind the first mark then (READY-4).
+    for (let marks = 0; marks < 2; marks++) await until(thread, ENDS_MS, ready.mark());
     peers.tellShutdownsAs('nodeLost');
   }
 

@@ -112,6 +112,14 @@ test.for([[3, 1_800], [20, 5_000]])(
   },
 );
 
+test('DRAIN-3, -4: a stop waits for ends that are told late, and for a letter after', async () => {
+  const { time, peers, b, isAfter, endOf } = scene('alive', 100);
+  time.timers.after(200, () => b.send(FrameKind.end, {}));
+  time.timers.after(280, () => b.send(FrameKind.letter, {}));
+  const hasMail = (): boolean => !isAfter(210)();
+  expect(await endOf(drainAtStop(time, peers, hasMail, no))).toBe(380);
+});
+
 test('DRAIN-4: a stop waits neither for a node that goes too, nor for later mail', async () => {
   const [going, busy] = [scene('alive'), scene('alive', 100)];
   for (const { b } of [going, busy]) b.send(FrameKind.tell, {});

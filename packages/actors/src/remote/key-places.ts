@@ -12,7 +12,7 @@
  * PLACE-4: so that one sender has one place for a key, an actor that uses keys stays on its worker,
  *   and the successor of a worker has its places. What is kept is marked in shared memory for that.
  * PLACE-5: no place takes one of the last blocks of its node. Mail keeps a place until its actor
- *   has started, so places alone could else fill the node for good.
+ *   has started, so none could start on a node that places have filled.
  */
 import { indexOfId } from '../actor-id.js';
 import type { ActorRef } from '../contract/ref.js';

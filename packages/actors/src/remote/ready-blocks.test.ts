@@ -57,6 +57,20 @@ function kindsOf({ link }: Near, ...kinds: readonly number[]): readonly number[]
   return link.sent.map(({ kind }) => kind).filter((kind) => kinds.includes(kind));
 }
 
+test('a mark is passed when those before it have been looked at, whoever came after', async () => {
+  const here = node();
+  await here.system.settle();
+  const step = vi.spyOn(ReadyBlocks.prototype, 'step');
+  burst(here, 2 * LOOKS_MAX);
+  stepControl(here);
+  const isPassed = (step.mock.contexts[0] as ReadyBlocks).mark();
+  step.mockRestore();
+  burst(here, 2 * LOOKS_MAX);
+  expect(isPassed()).toBe(false);
+  stepControl(here);
+  expect([isPassed(), kindsOf(here, FrameKind.find).length]).toEqual([true, 2 * LOOKS_MAX]);
+});
+
 test('READY-1: a step sends a part of a burst, and the rest follows in order', async () => {
   const here = node();
   const names = burst(here, 3 * LOOKS_MAX).map((_, n) => `t${n}`);

@@ -33,6 +33,8 @@ export class ReadyBlocks {
   readonly #waiting = new Set<number>();
   /** Those of them that are stand-ins whose relations have changed. */
   readonly #related = new Set<number>();
+  /** Looks of `step` so far, at the first that waited. */
+  #stepped = 0;
   /** Looks of `thinOutLinks` so far. */
   #thinned = 0;
   /** Of what waits for them: `thinned` when it began to, and how many were `related` at most. */
@@ -52,7 +54,15 @@ export class ReadyBlocks {
   /** See READY-1. */
   step(): void {
     this.#take();
+    this.#stepped += Math.min(LOOKS_MAX, this.#waiting.size);
     this.#lookAtFirst(LOOKS_MAX, this.#waiting);
+  }
+
+  /** @returns whether all have been looked at that are ready now, however many come after them */
+  mark(): () => boolean {
+    this.#take();
+    const last = this.#stepped + this.#waiting.size;
+    return () => !this.waits || this.#stepped >= last;
   }
 
   /** Looks at all that wait now, however many: once for a worker's death. */

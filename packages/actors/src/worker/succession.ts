@@ -114,7 +114,10 @@ export class Succession {
     this.#mail.handoffs.recover();
     this.#eachOwn((index) => this.#thread.actorTimers.mend(index));
     this.#resignal();
-    resumeFinalEnd(this.#thread, (index) => this.#scheduler.lives.endForGood(index));
+    resumeFinalEnd(this.#thread, (index) => {
+      if (this.#turnActor() === index) this.#endTurn(lost); // SUCCESSION-6
+      this.#scheduler.lives.endForGood(index);
+    });
     this.#endTurn(lost);
     this.#eachOwn((index, block) => this.#goOn(index, block));
     this.#takeHanded();

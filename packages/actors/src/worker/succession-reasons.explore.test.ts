@@ -133,6 +133,16 @@ test('SUCCESSION-8: no note of an end stays, which the next would be told by', (
     expect([access, heard, noted]).toEqual([access, ['killed 1', 'killed 1'], 0]);
   }));
 
+test('SUCCESSION-8: an end that was noted and not begun gives its block back once at most', () =>
+  atEachAccess(async (stage, access) => {
+    const first = watched(stage);
+    await stage.settle();
+    const { free } = stage.memory.indices;
+    first.tell.quit();
+    await dieAt(stage, access);
+    expect(stage.memory.indices.free, `at ${access}`).toBeLessThanOrEqual(free + 1);
+  }));
+
 test('SUCCESSION-6: who gets the block that a successor has given back lives', () =>
   atEachAccess(async (stage, access) => {
     const { indices } = stage.memory;

@@ -31,12 +31,12 @@ const WAKING_PART = 1 / 8;
  * @throws ActorsError ACTORS_HEAP_EXHAUSTED for more than any block has
  */
 export function storeAnswer(thread: ActorThread, encoded: Uint8Array): number {
-  const { heap, mail, memory } = thread;
+  const { heap, mail } = thread;
   const { length } = encoded;
   if (length > BLOCK_BYTES_MAX) return heap.store(encoded);
   // First, for it takes in what has come back.
   const block = heap.tryAllocate(length);
-  if (block !== 0 && memory.blocks.hasFreeSegments(sparedSegments(thread, length))) {
+  if (block !== 0 && heap.hasFreeSegments(sparedSegments(thread, length))) {
     heap.fill(block, encoded);
     return block;
   }
@@ -60,9 +60,7 @@ export function uncountAnswer(thread: ActorThread, bytes: number): void {
 
 function sparedSegments(thread: ActorThread, bytes: number): number {
   const part = bytes < ATTACHED_BYTES_MIN ? SPARED_PART.small : SPARED_PART.large;
-  const granules = Atomics.load(thread.words, countWord(thread));
-  const spared = Math.round(part * granules / SEGMENT_GRANULES);
-  return spared === 0 ? 0 : spared + 1; // LAST-SEGMENT-1
+  return Math.round(part * Atomics.load(thread.words, countWord(thread)) / SEGMENT_GRANULES);
 }
 
 function countWord({ memory }: ActorThread): number {

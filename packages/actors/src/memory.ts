@@ -230,11 +230,13 @@ export function isOverLimit({ cause }: ActorsError): boolean {
  *
  * SHARES-1: a word for each block counts its holders but one. Only a holder changes it; who takes
  *   it below 0 was the last, sets it back and frees the block.
- * LAST-SEGMENT-1: in a cluster the last of several segments is the control thread's. Mail that
- *   waits for a key or a singleton could else leave no room for the arguments of its start.
+ * LAST-SEGMENT-1: in a cluster the last of several segments is the control thread's. Mail of the
+ *   others that waits for a key or a singleton could else leave no room for its start.
  */
 export class ThreadHeap {
   private readonly blocks: BlockHeap;
+  /** See LAST-SEGMENT-1. */
+  private readonly spared: () => number;
   private readonly end: BlockHeapThread;
   private readonly bytes: Buffer;
   private readonly words: Int32Array;
@@ -243,8 +245,8 @@ export class ThreadHeap {
   constructor(memory: SystemMemory, thread: number) {
     this.blocks = memory.blocks;
     const node = memory.region.plan.sections.system.word + SystemBlock.word.node;
-    const mayTakeAll = thread === CONTROL_THREAD || memory.sizes.heapMiB === 1;
-    this.end = memory.blocks.thread(thread, () => (mayTakeAll || this.words[node] === 0 ? 0 : 1));
+    this.spared = () => (memory.sizes.heapMiB === 1 || this.words[node] === 0 ? 0 : 1);
+    this.end = memory.blocks.thread(thread, thread === CONTROL_THREAD ? undefined : this.spared);
     this.bytes = Buffer.from(memory.region.buffer);
     this.words = memory.region.words;
     this.shares = memory.region.plan.sections.blockShares.word;
@@ -298,6 +300,11 @@ export class ThreadHeap {
   /** Where a block begins in the system's memory. */
   byteOffset(block: number): number {
     return this.blocks.byteOffset(block);
+  }
+
+  /** Whether so many are free that any thread may take. */
+  hasFreeSegments(count: number): boolean {
+    return this.blocks.hasFreeSegments(count, this.spared());
   }
 
   /** Takes in what other threads freed and gives up what is wholly free. */

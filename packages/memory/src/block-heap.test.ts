@@ -41,6 +41,7 @@ describe('a block heap', () => {
     const [sparing, other] = [heap.thread(0, () => spared), heap.thread(1)];
     const takes = (end = sparing): boolean => end.allocate(BLOCK_BYTES_MAX) !== 0;
     expect([takes(), takes(), takes(), takes(other)]).toEqual([true, true, false, true]);
+    expect([heap.hasFreeSegments(1), heap.hasFreeSegments(1, 1)]).toEqual([true, false]);
     spared = 0;
     expect([takes(), takes()]).toEqual([true, false]);
   });

@@ -84,8 +84,11 @@ export interface BlockHeap {
   word(block: number): number;
   /** Segments that some thread owns. */
   ownedSegments(): number;
-  /** Whether nobody owns so many, as of a moment ago. Costs about as many plain loads. */
-  hasFreeSegments(count: number): boolean;
+  /**
+   * Whether nobody owns so many, as of a moment ago. Costs about as many plain loads.
+   * @param spared so many of the last do not count
+   */
+  hasFreeSegments(count: number, spared?: number): boolean;
   /** The error for an allocation that returned 0: MEMORY_EXHAUSTED unless the size is at fault. */
   refusal(sizeBytes: number): MemoryError;
 }
@@ -171,7 +174,7 @@ export function createBlockHeap(words: Int32Array, layout: BlockHeapLayout): Blo
       }
       return owned;
     },
-    hasFreeSegments: (count: number): boolean => hasFreeSegments(memory, count),
+    hasFreeSegments: (count: number, spared = 0): boolean => hasFreeSegments(memory, count, spared),
     refusal(sizeBytes: number): MemoryError {
       if (!(sizeBytes >= 0) || Math.floor(sizeBytes) !== sizeBytes) {
         return new MemoryError('MEMORY_OPTION_INVALID',
@@ -208,9 +211,10 @@ function visitLive(
 }
 
 /** From the last one down: the first are claimed first. */
-function hasFreeSegments({ words, owners, segments }: HeapMemory, count: number): boolean {
+function hasFreeSegments(memory: HeapMemory, count: number, spared: number): boolean {
+  const { words, owners, segments } = memory;
   let left = count;
-  for (let segment = segments - 1; segment >= 0 && left > 0; segment--)
+  for (let segment = segments - 1 - spared; segment >= 0 && left > 0; segment--)
     if (words[owners + segment] === 0) left -= 1;
   return left <= 0;
 }

@@ -53,7 +53,7 @@ function scene(): Scene {
 
 /** Leaves so many segments free. */
 function occupy({ system: { main } }: Near, free: number): void {
-  while (main.memory.blocks.hasFreeSegments(free + 1)) main.heap.allocate(2 ** 20);
+  while (main.heap.hasFreeSegments(free + 1)) main.heap.allocate(2 ** 20);
 }
 
 function stepAllButWorkers({ system: { ends, workers } }: Near): void {

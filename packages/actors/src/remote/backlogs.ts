@@ -49,7 +49,7 @@ export class Backlogs {
     const bytes = this.#bytesOf(low);
     if (bytes === 0) return true;
     const segments = Math.floor((bytes + blockBytes(payloadBytes)) / BLOCK_BYTES_MAX);
-    if (this.#thread.memory.blocks.hasFreeSegments(segments)) return true;
+    if (this.#thread.heap.hasFreeSegments(segments)) return true;
     this.#wasShort = true;
     return false;
   }

@@ -230,8 +230,8 @@ export function isOverLimit({ cause }: ActorsError): boolean {
  *
  * SHARES-1: a word for each block counts its holders but one. Only a holder changes it; who takes
  *   it below 0 was the last, sets it back and frees the block.
- * LAST-SEGMENT-1: in a cluster the last of several segments is the control thread's. Mail of the
- *   others that waits for a key or a singleton could else leave no room for its start.
+ * LAST-SEGMENT-1: in a cluster the last segment is the control thread's, if there are more than
+ *   threads. Mail of the others that waits for a key could else leave no room for its start.
  */
 export class ThreadHeap {
   private readonly blocks: BlockHeap;
@@ -245,7 +245,8 @@ export class ThreadHeap {
   constructor(memory: SystemMemory, thread: number) {
     this.blocks = memory.blocks;
     const node = memory.region.plan.sections.system.word + SystemBlock.word.node;
-    this.spared = () => (memory.sizes.heapMiB === 1 || this.words[node] === 0 ? 0 : 1);
+    const hasSpare = memory.sizes.heapMiB >= FIRST_WORKER_THREAD + memory.sizes.workers;
+    this.spared = () => (hasSpare && this.words[node] !== 0 ? 1 : 0);
     this.end = memory.blocks.thread(thread, thread === CONTROL_THREAD ? undefined : this.spared);
     this.bytes = Buffer.from(memory.region.buffer);
     this.words = memory.region.words;

@@ -33,3 +33,9 @@ test.for(Object.entries(STORES))(
     expect([handled, sent]).toEqual([23, 23]);
   },
 );
+
+test('LAST-SEGMENT-1: with no more segments than threads, any thread may take the last', () => {
+  const nodes = steppedCluster(['a'], { behaviours: [Store], workers: 1, heapMiB: 3 });
+  const { heap } = nodes.system('a').main;
+  expect([1, 2, 3].map(() => heap.tryAllocate(2 ** 20))).not.toContain(0);
+});
